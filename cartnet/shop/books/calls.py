@@ -179,7 +179,7 @@ LIST_DOCUMENTS: Final = Call(
     ListDocumentsArgs,
     "staff",
     "List a period's numbered invoices and credit notes, by default newest first."
-    " Documents of test payments are included, and marked `test`",
+    " Documents of tests are included, and marked `test`",
     LedgerPage,
     http="GET /documents",
     right="payments",
@@ -193,7 +193,7 @@ GET_TAX_REPORT: Final = Call(
     TaxReportArgs,
     "staff",
     "Sum a period's invoices and credit notes by currency, country, region and tax"
-    " rate. Documents of test payments are left out",
+    " rate. Documents of tests are left out",
     TaxReport,
     http="GET /tax-report",
     right="payments",

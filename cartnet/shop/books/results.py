@@ -18,8 +18,9 @@ class LedgerEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     :ivar country: Together with ``region``, the place where the order was taxed.
     :ivar series: The document's number series: normally the prefix of ``number``. It is
         ``legacy`` for a document from before the shop stored any, and ``test`` for a
-        test payment.
-    :ivar test: Whether it was paid in Stripe's test mode. The tax report omits it.
+        test order or a test payment.
+    :ivar test: Whether it is for a test order or a test payment. The tax report omits
+        it.
     :ivar lost: Whether the document and its sale were lost when a backup was restored.
     :ivar tax_place: The tax table's name for that place, if the table applied, or the
         name of a territory with its own VAT rules, such as ``Canary Islands``.

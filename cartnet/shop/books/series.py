@@ -142,7 +142,7 @@ def open_current(tables: Tables, now: int) -> SeriesRow:
 
 
 def open_test(tables: Tables, now: int) -> SeriesRow:
-    """Return the series that numbers the invoices and credit notes of test payments."""
+    """Return the series that numbers the invoices and credit notes of tests."""
     new = SeriesRow(TEST_SERIES, TEST_SERIES, group.to_wall_time(tables, now), 1, 0)
     return tables.get(SeriesRow, TEST_SERIES) or new
 

@@ -41,6 +41,7 @@ from cartnet.shop.discounts import once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.tables import CodeUseRow
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.shop.pricing import order_prices
@@ -57,6 +58,7 @@ if TYPE_CHECKING:
         AllocateStock,
         RequestedLine,
     )
+    from cartnet.shop.pricing.results import Choice
 
 OTHER_ORDER: Final = CommandRejected(
     "conflict",
@@ -324,12 +326,21 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     allocated = Allocated(
         lines, total, group.to_wall_time(tables, now), None, shipping, tax
     )
+    if _is_trial(tables, now, choice):
+        return replace(allocated, breakdown=replace(breakdown, trial=True))
     # Old logs have commands of shards that could not decode a breakdown. They lack
     # `itemised`, and precede any saved settings, discount codes and staff's orders.
     is_needed = for_books or breakdown.taxes
     if saved or is_staff or breakdown.discount_code or (command.itemised and is_needed):
         return replace(allocated, breakdown=breakdown)
     return allocated
+
+
+def _is_trial(tables: Tables, now: int, choice: Choice) -> bool:
+    """Return whether an order is to be a test order."""
+    if not closing.has_valid_link(tables, now, choice):
+        return False
+    return old_rules.TRIAL_ORDERS.is_available(group.writers_version(tables))
 
 
 def _check_texts(

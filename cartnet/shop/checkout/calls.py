@@ -114,7 +114,7 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     :ivar vat_id: The buyer's VAT ID for the invoice. It does not affect tax.
     :ivar trial: The secret from ``create_trial_link``. Without a valid one, a closed
         shop answers ``conflict`` with the reason ``shop_closed``. Once it has opened,
-        use a new idempotency key.
+        use a new idempotency key. With a valid one, the order is marked ``test``.
     :ivar marketing_consent: The wording of the box that the customer ticked to agree to
         marketing emails: the shop's ``marketing_consent_text``. Omit it if the box was
         not ticked. It is ignored without ``contact.email``.
@@ -301,7 +301,8 @@ CREATE_TRIAL_LINK: Final = Call(
     CreateTrialLinkArgs,
     "staff",
     "Create a link with which one order can be placed while the shop is closed. It is"
-    " valid for an hour, and replaces any earlier link. The order is a real one",
+    " valid for an hour, and replaces any earlier link. The order is a test order,"
+    " unless Stripe or an outside provider takes real money for it",
     TrialLink,
     http="POST /trial-link 201",
     errors=("conflict",),

@@ -50,8 +50,11 @@ class CreateTrialLink(KeyedCommand, frozen=True, tag="create_trial_link"):
 
 def may_pass(tables: Tables, now: int, choice: Choice) -> bool:
     """Return whether an order may be placed although the shop is closed."""
-    if choice.staff is not None:
-        return True
+    return choice.staff is not None or has_valid_link(tables, now, choice)
+
+
+def has_valid_link(tables: Tables, now: int, choice: Choice) -> bool:
+    """Return whether an order brings the secret of an unexpired trial link."""
     link = _find_link(tables, choice)
     return link is not None and now < link.expires_at
 

@@ -129,11 +129,13 @@ class Document(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     :ivar country: Together with ``region``, the place where the order was taxed.
     :ivar region: The state or province of that place, such as ``NY``.
     :ivar paid_at: The time of payment, if that came before the document was written.
+        A credit note has it only if it makes way for a new invoice, which takes over
+        the payment.
     :ivar pay_by: The deadline for payment, on the invoice of an order that was still
         unpaid.
     :ivar supplied_at: The time of shipment, if that came before the document was
         written.
-    :ivar test: Whether the order was paid in Stripe's test mode.
+    :ivar test: Whether its order was a test order, or paid in Stripe's test mode.
     :ivar invoice: The invoice that a credit note corrects.
     :ivar cancellation: The reason why a credit note cancels its invoice instead of
         recording a refund: ``replaced`` (by a new invoice) or ``unpaid`` (the order

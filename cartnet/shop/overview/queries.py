@@ -18,6 +18,7 @@ from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, on_hold_sql
 from cartnet.shop.orders.tables import (
+    IS_TEST_ORDER,
     IS_TEST_PAYMENT,
     MAY_OWE_ON_DELIVERY,
     PAYMENT_METHOD,
@@ -70,18 +71,19 @@ breakdowns, because PostgreSQL parses JSON slowly.
 _SALES: Final = (
     "SELECT placed_at, log_index, currency, decimals, total,"  # noqa: S608 (made of constants)
     " (SELECT SUM(amount) FROM refunds WHERE order_index = orders.log_index),"
-    " CASE WHEN status IS NULL AND ("
-    "EXISTS (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)"
-    f" OR {PAYMENT_METHOD} IS NULL)"
-    " THEN 1 ELSE 0 END, (SELECT COUNT(*) FROM payments AS p"
-    " WHERE p.log_index = orders.log_index AND ({is_test})){source}"
+    " CASE WHEN status IS NULL THEN COALESCE("
+    f"(SELECT CASE WHEN {IS_TEST_ORDER} OR {IS_TEST_PAYMENT} THEN 0 ELSE 1 END"
+    " FROM payments AS p WHERE p.log_index = orders.log_index),"
+    f" CASE WHEN is_trial = 0 AND {PAYMENT_METHOD} IS NULL THEN 1 ELSE 0 END)"
+    " ELSE 0 END{source}"
     " FROM orders WHERE placed_at >= ? AND placed_at < ?"
     " AND (placed_at > ? OR log_index > ?) ORDER BY placed_at, log_index LIMIT ?"
 )
 """Selects one batch of a period's orders, as :class:`_Sale`.
 
 A placed order that has no payment method counts as paid. Refunds use the same rule.
-The test for a payment comes first, because it costs less than parsing the breakdown.
+Test orders and test payments do not count. The payment is looked up first, because that
+costs less than parsing the breakdown.
 """
 
 
@@ -100,7 +102,6 @@ class _Sale(msgspec.Struct, gc=False):
     total: int
     refunded: int | None
     is_paid: int
-    is_test: int
     source: str = UNKNOWN
 
 
@@ -160,10 +161,7 @@ def sum_sales(
     :param sources_since: The orders from this time on are also added up by source.
     """
     since, last_index = after or (midnights[0], -1)
-    sql = _SALES.format(
-        is_test=IS_TEST_PAYMENT,
-        source="" if sources_since is None else f", {_SOURCE}",
-    )
+    sql = _SALES.format(source="" if sources_since is None else f", {_SOURCE}")
     tables.cursor.execute(
         sql, (since, midnights[-1], since, last_index, ORDERS_PER_PART)
     )
@@ -180,7 +178,6 @@ def sum_sales(
     return SalesPart(
         _add_up_by_day(paid, currencies, midnights),
         (rows[-1].placed_at, rows[-1].log_index) if has_more else None,
-        _add_up_by_day([row for row in paid if row.is_test], currencies, midnights),
         sources,
     )
 

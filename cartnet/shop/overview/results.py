@@ -17,7 +17,8 @@ UNKNOWN: Final = ""
 
 
 class DaySales(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The paid orders that were placed on one day. Cancelled orders do not count.
+    """The paid orders that were placed on one day. Cancelled orders, test orders and
+    test payments do not count.
 
     :ivar date: The day in the shop's time zone, such as ``2026-12-31``.
     :ivar since: The start of the day in Unix seconds. Together with ``until``, it
@@ -25,7 +26,6 @@ class DaySales(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar orders: The number of orders, including the free orders of exchanges.
     :ivar amount: The orders' totals, with tax and shipping, less ``refunded``.
     :ivar refunded: The refunds of these orders, whenever they were made.
-    :ivar test_amount: The part of ``amount`` that was paid in Stripe's test mode.
     """
 
     date: str
@@ -34,7 +34,6 @@ class DaySales(msgspec.Struct, frozen=True, omit_defaults=True):
     orders: int
     amount: int
     refunded: int
-    test_amount: int = 0
 
 
 class Sales(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -109,7 +108,7 @@ class DayVisits(msgspec.Struct, frozen=True):
 class Revenue(msgspec.Struct, frozen=True, omit_defaults=True):
     """The revenue of some paid orders in one currency.
 
-    :ivar amount: The orders' totals less their refunds, including test payments.
+    :ivar amount: The orders' totals less their refunds.
     :ivar currency: The ISO 4217 code that the orders recorded, or null.
     :ivar decimals: The number of decimals that the orders recorded, or null.
     """
@@ -216,13 +215,11 @@ class SalesPart(msgspec.Struct, frozen=True, omit_defaults=True):
     """A part of one shard's sales.
 
     :ivar next: The time and log index of the last order read, or null at the end.
-    :ivar tests: The part of ``subtotals`` that was paid in Stripe's test mode.
     :ivar sources: The same orders by source, as far as ``sum_sources`` asks for them.
     """
 
     subtotals: tuple[Subtotal, ...]
     next: tuple[int, int] | None
-    tests: tuple[Subtotal, ...] = ()
     sources: tuple[SourceSubtotal, ...] = ()
 
 

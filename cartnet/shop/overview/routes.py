@@ -248,12 +248,9 @@ def _sales_by_currency(
 ) -> tuple[Sales, ...]:
     by_currency: dict[tuple[str | None, int | None], list[list[Subtotal]]]
     by_currency = defaultdict(lambda: [[] for _ in dates])
-    tests: Counter[tuple[str | None, int | None, int]] = Counter()
     for part in parts:
         for each in part.subtotals:
             by_currency[each.currency, each.decimals][each.day].append(each)
-        for each in part.tests:
-            tests[each.currency, each.decimals, each.day] += each.total - each.refunded
 
     def day_sales(currency: tuple[str | None, int | None], day: int) -> DaySales:
         subtotals = by_currency[currency][day]
@@ -265,7 +262,6 @@ def _sales_by_currency(
             orders=sum([each.orders for each in subtotals]),
             amount=sum([each.total for each in subtotals]) - refunded,
             refunded=refunded,
-            test_amount=tests[(*currency, day)],
         )
 
     sales = [

@@ -13,7 +13,7 @@ import msgspec
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.responses import decode_entry, stored_currency
-from cartnet.shop.orders.tables import IS_TEST_PAYMENT, OrderRow
+from cartnet.shop.orders.tables import IS_TEST_ORDER, IS_TEST_PAYMENT, OrderRow
 from cartnet.shop.overview.results import BestSeller, MethodSubtotal, TakingsPart
 from cartnet.shop.overview.sold import counts_as_sold
 from cartnet.shop.pricing.order_prices import decode_breakdown
@@ -48,7 +48,8 @@ A payment that staff have moved by hand counts on the order that they moved it t
 
 _EVENTS: Final = f"""SELECT e.at, e.order_index, e.number, e.what,
   o.status, o.currency, o.decimals, o.breakdown, o.staff_entry, o.refunds,
-  p.event, p.amount, p.provider, CASE WHEN {IS_TEST_PAYMENT} THEN 1 ELSE 0 END,
+  p.event, p.amount, p.provider,
+  CASE WHEN {IS_TEST_ORDER} OR {IS_TEST_PAYMENT} THEN 1 ELSE 0 END,
   CASE WHEN {_IS_DUPLICATE} THEN 1 ELSE 0 END,
   CASE WHEN e.what IN {FIRST_EVENT_KINDS} THEN (
     SELECT COUNT(*) FROM order_lines WHERE log_index = e.order_index) ELSE 0 END,

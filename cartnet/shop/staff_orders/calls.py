@@ -102,9 +102,9 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         in a refund or in another exchange.
     :ivar ships_with: Makes this order an addition to the unshipped order
         ``copied_from``, whose id it must repeat. Each of the two then has the hold
-        ``ships_with``. An unpaid addition gets at least a day to pay. The argument
-        excludes ``replaces``, ``returned`` and ``handed_over``. A ``conflict`` has the
-        reason ``shipped``, ``cancelled`` or ``is_addition``.
+        ``ships_with``. The argument excludes ``replaces``, ``returned`` and
+        ``handed_over``. A ``conflict`` has the reason ``shipped``, ``cancelled`` or
+        ``is_addition``.
     """
 
     lines: Logged[
@@ -184,8 +184,9 @@ CREATE_ORDER: Final = Call(
     " retry returns the same outcome, or `conflict` if the arguments differ or the"
     " order's shard was declared lost. The order belongs to a new guest, even if the"
     " buyer has an account. The setting `guests` and the limits on unpaid orders do"
-    " not apply. A line's `price`, a discount without a code, `shipping_price` and"
-    " `paid` also need the right `payments`",
+    " not apply. The buyer of an unpaid order gets at least a day to pay. A line's"
+    " `price`, a discount without a code, `shipping_price` and `paid`"
+    " also need the right `payments`",
     PlacedOrder,
     right="orders",
     http="POST /orders 201",

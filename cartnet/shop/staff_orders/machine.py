@@ -113,8 +113,15 @@ def _begin(
     cart = CartRow(command.username, lines=tuple(lines))
     order = orders.begin(tables, index, group_id, cart, command, command.entry)
     if original is not None:
-        link = original.log_index
-        tables.put(replace(order, copied_from=link, is_follow_up=int(is_follow_up)))
+        is_linked = is_follow_up or command.entry.ships_with
+        tables.put(
+            replace(
+                order,
+                copied_from=original.log_index,
+                is_follow_up=int(is_follow_up),
+                is_trial=int(is_linked and _is_test_order(tables, original)),
+            )
+        )
     idempotency.store_outcome(tables, index, now, keyed, index)
     return orders.to_checkout_begun(order)
 
@@ -125,6 +132,13 @@ def _find_original(tables: Tables, entry: StaffEntry) -> OrderRow | None:
     ):
         return orders.by_id(tables, entry.copied_from)
     return None
+
+
+def _is_test_order(tables: Tables, order: OrderRow) -> bool:
+    if not order.is_trial:
+        return False
+    payment = tables.get(PaymentRow, order.log_index)
+    return payment is None or not payment.livemode
 
 
 def _check_original(

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.contact import Contact, labelled_values
 from cartnet.base.currencies import Currency, format_amount
+from cartnet.shop.overview.sold import is_sale
 from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.visits.sources import Source
@@ -64,8 +65,8 @@ report instead.
 :column Paid, Reference: The recorded payment and its reference.
 :column Refund: For a cancelled order, whether the refund of its whole payment is
     ``due`` or ``done``.
-:column Turnover: The same as ``Total``, whether or not the order has been paid, or 0
-    for a cancelled or returned order. Partial refunds are not subtracted.
+:column Turnover: ``Total`` less ``Refunded``. It is 0 for an order that is unpaid,
+    cancelled, returned or a test. An order without a payment method counts as paid.
 :column Country, Region, Shipping method, Payment method, Discount code: The customer's
     choices at checkout. If staff entered the order as paid, its payment method is
     ``cash``, ``card``, ``transfer`` or ``other``.
@@ -75,8 +76,8 @@ report instead.
     rate, and the amounts invoiced and refunded at that rate. The columns repeat up to
     ``Rate 4``, whose amounts also include any further rates. The amounts are 0 for an
     order that was cancelled without a credit note, such as one that was never paid.
-:column Test payment: ``yes`` if the order was paid in Stripe's test mode, so that no
-    money arrived.
+:column Test payment: ``yes`` for a test order, and for an order that was paid in
+    Stripe's test mode.
 :column Payment moved to: The number of the order that got this order's payment. No
     money went back, although ``Refund`` is ``done``. Only files with a moved payment
     have this column.
@@ -119,7 +120,6 @@ class OrderCsvFormat(CsvFormat):
     def _row(self, order: Order) -> tuple[str, ...]:
         placed = datetime.fromtimestamp(order.placed_at or 0, self.timezone)
         contact = order.contact or Contact()
-        void = order.status == "cancelled" or order.delivery == "returned"
         currency = order.currency_or(Currency(self.currency, self.decimals))
         paid = order.payment
 
@@ -148,11 +148,11 @@ class OrderCsvFormat(CsvFormat):
             money(paid.amount if paid else None),
             escape_cell(paid.reference if paid else None),
             (paid.refund if paid else None) or "",
-            money(0 if void else order.total),
+            money(_turnover(order)),
             currency.code or "",
             *_invoice_cells(order, money),
             *self._rate_cells(order, money),
-            "yes" if paid and paid.test else "",
+            "yes" if order.counts_as_test() else "",
             *(escape_cell(value) for _, value in labelled_values(contact)),
             *([payment_moved_to(order)] if self.has_moves else []),
             *(_source_cells(order) if self.has_sources else ()),
@@ -162,7 +162,7 @@ class OrderCsvFormat(CsvFormat):
         """Return each tax rate's cells: net amount and tax, for sales and refunds."""
         credited = [each for refund in order.refunds for each in refund.taxes]
         # A cancelled order counts as a sale only if it has refunds that offset it.
-        is_sale = order.status != "cancelled" or bool(order.refunds)
+        is_sold = order.status != "cancelled" or bool(order.refunds)
         cells = []
         for position in range(RATES_PER_ROW):
             is_last = position == RATES_PER_ROW - 1
@@ -173,10 +173,16 @@ class OrderCsvFormat(CsvFormat):
             rates = [each.rate for each in sold]
             cells.append(" and ".join(rates).replace(".", self.decimal))
             refunded = [each for each in credited if each.rate in rates]
-            for taxes in (sold if is_sale else (), refunded):
+            for taxes in (sold if is_sold else (), refunded):
                 cells.append(money(sum([each.net for each in taxes])))
                 cells.append(money(sum([each.tax for each in taxes])))
         return cells
+
+
+def _turnover(order: Order) -> int:
+    if order.delivery == "returned" or not is_sale(order):
+        return 0
+    return (order.total or 0) - sum([refund.amount for refund in order.refunds])
 
 
 def _invoice_cells(order: Order, money: _MoneyFormat) -> tuple[str, ...]:

@@ -317,20 +317,6 @@ def test_staff_decide_whether_a_reported_transfer_is_a_second_one(browsers, shop
     expect(modal).to_contain_text("already recorded")
 
 
-def test_revenue_says_that_it_includes_test_payments(browsers, shop):
-    def mark_as_test(route):
-        overview = route.fetch().json()
-        overview["sales"][0]["days"][-1]["test_amount"] = 1250
-        route.fulfill(json=overview)
-
-    sell(shop, "Tess", "tess@example.org")
-    page = open_page(browsers, shop, "sales")
-    expect(region(page, "Revenue")).not_to_contain_text("test payments")
-    page.route("**/overview?*", mark_as_test)
-    page.reload()
-    expect(region(page, "Revenue")).to_contain_text("Includes €12.50 of test payments")
-
-
 def test_the_next_order_number_only_goes_up(browsers, shop):
     browsers.allow_error("409")
     sell(shop, "Uma", "uma@example.org")

@@ -77,6 +77,7 @@ def test_trial_order_and_a_dismissed_guide(shop, browsers):
     fill_address(open_guest_checkout(customer, {"LAMP": 1}), BERLIN)
     customer.locator("#confirm").click()
     assert shown_order(customer, shop)["status"] == "unpaid"
+    expect(customer.get_by_text("This is a test order.")).to_be_visible()
     click(trial, "Close")
 
     click(page, "Dismiss")

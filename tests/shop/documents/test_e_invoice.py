@@ -106,6 +106,44 @@ def test_the_samples_are_valid_and_a_falsified_cent_is_not():
     assert xml_problems(e_invoice(INVOICE).replace(b">9.19<", b">9.20<"))
 
 
+def swapped_order_xml(*, is_paid):
+    """Return the XML of an invoice, and of the two documents that a swap adds."""
+    shop = Bookshop()
+    shop.change_settings(vat_id="DE 123 456 789")
+    shop.staff("put_item", item="cup", name="Cup", price=1990, stock=9)
+    order = shop.buy()
+    if is_paid:
+        shop.pay(order)
+    shop.staff("issue_invoice", order=order["id"])
+    swaps = [{"item": "mug", "quantity": 1, "to": "cup"}]
+    shop.staff("swap_items", order=order["id"], swaps=swaps, key="swap")
+    documents = msgspec.convert(shop.documents(order), list[Document])
+    shop.stop()
+    return [e_invoice(each) for each in documents]
+
+
+@pytest.mark.parametrize(
+    ("is_paid", "prepaid", "due"), [(True, "81.58", "0.00"), (False, "0.00", "81.58")]
+)
+def test_a_swap_changes_nothing_that_is_owed(is_paid, prepaid, due):
+    """BR-CO-16: the amount due is the total less the prepaid amount."""
+    names = "GrandTotalAmount", "TotalPrepaidAmount", "DuePayableAmount"
+    amounts = [
+        [values(xml, name)[0] for name in names]
+        for xml in swapped_order_xml(is_paid=is_paid)
+    ]
+    assert amounts == [["81.58", prepaid, due]] * 3
+
+
+@needs_schematron
+@pytest.mark.full
+def test_the_credit_note_of_a_paid_swap_is_valid():
+    note = swapped_order_xml(is_paid=True)[1]
+    assert xml_problems(note) == []
+    wrong = note.replace(b"DuePayableAmount>0.00", b"DuePayableAmount>81.58")
+    assert any("BR-CO-16" in each for each in xml_problems(wrong))
+
+
 def trade(shop, random):
     """Place a random order, refund parts of it, and return its documents."""
     units = {

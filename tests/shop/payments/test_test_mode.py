@@ -36,6 +36,20 @@ def test_the_mark_outlasts_the_key(shop):
     assert "test" not in shop.get(real)["payment"]
 
 
+def test_a_live_payment_makes_a_trial_order_real(shop):
+    shop.use_key(LIVE_KEY)
+    shop.ask("add_to_cart", shop.ada, item="A", quantity=1)
+    trial = shop.staff("create_trial_link")["trial"]
+    order = shop.ask("checkout", shop.ada, trial=trial)
+    assert order["test"]
+
+    shop.account.pay(shop.ask("start_payment", shop.ada, order=order["id"])["url"])
+    shop.deliver()
+
+    assert "test" not in shop.get(order["id"])
+    assert shop.staff("get_takings")["methods"][0]["received"] == order["total"]
+
+
 def test_takings_count_only_real_money(shop):
     shop.paid_order()
     assert shop.staff("get_takings") == {"methods": [], "best_sellers": []}

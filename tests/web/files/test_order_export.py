@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+from functools import partial
 from pathlib import Path
 from unittest.mock import patch
 from urllib.parse import urlencode
@@ -111,6 +112,7 @@ class CellTests(SynchronousTestCase):
             discount_code="=TEN",
             shipping_method=ShippingOption("ups", "@UPS", 500),
             payment_method=PaymentMethod("stripe"),
+            payment=Paid("pi_1", 7370),
             prices_include_tax=False,
             taxes=(Tax("8.875", 5000, 444), Tax("7", 1800, 126)),
             refunds=(
@@ -124,7 +126,7 @@ class CellTests(SynchronousTestCase):
         cells = [f"{title}={cell}" for title, cell in self.cells(order).items()]
         self.assertEqual(
             ";".join(cells[19:44]),
-            "Turnover=73,70;Currency=;Country=US;Region=NY;Shipping method='@UPS;"
+            "Turnover=63,00;Currency=;Country=US;Region=NY;Shipping method='@UPS;"
             "Payment method=stripe;Discount code='=TEN;Subtotal=70,00;Discount=7,00;"
             "Prices include tax=no;Net=68,00;"
             "Refunded=10,70;Refunded tax=0,70;Refunds due=1,07;"
@@ -133,6 +135,17 @@ class CellTests(SynchronousTestCase):
             "Rate 2=7;Net 2=18,00;Tax 2=1,26;"
             "Refunded net 2=10,00;Refunded tax 2=0,70;Rate 3=",
         )
+
+    def test_unpaid_orders_and_tests_have_no_turnover(self) -> None:
+        placed = partial(Order, "x-1", "placed", (), 500, 0)
+        for order in (
+            Order("x-1", "unpaid", (), 500, 0),
+            placed(payment_method=PaymentMethod("on_delivery")),
+            placed(payment=Paid("pi_1", 500, test=True)),
+            placed(test=True),
+        ):
+            self.assertEqual(self.cells(order)["Turnover"], "0,00")
+        self.assertEqual(self.cells(placed(test=True))["Test payment"], "yes")
 
     def test_more_rates_than_columns(self) -> None:
         """The last columns take all further rates, so the row still adds up."""

@@ -235,8 +235,7 @@ function revenueTile(label, sales, dayCount) {
     const sum = each.days.slice(-dayCount).reduce((total, { amount }) => total + amount, 0);
     return sum === 0 ? [] : formatMoney(sum, each);
   });
-  const hasTests = sales.some(({ days }) => days.slice(-dayCount).some((day) => day.test_amount));
-  return tile(hasTests ? `${label} (with tests)` : label, amounts.join(" + ") || formatMoney(0));
+  return tile(label, amounts.join(" + ") || formatMoney(0));
 }
 
 function formatCount(count) {
@@ -257,7 +256,6 @@ function salesCard(sales, index, namesCurrency, timezone, fold) {
   const sum = (field, period = days) => period.reduce((total, day) => total + (day[field] ?? 0), 0);
   const change = (field) => changeBadge(sum(field), sum(field, before));
   const refunded = sum("refunded");
-  const [tests, testsBefore] = [sum("test_amount"), sum("test_amount", before)];
   return section(
     `sales-${index}`,
     namesCurrency ? `Revenue in ${currency}` : "Revenue",
@@ -272,13 +270,6 @@ function salesCard(sales, index, namesCurrency, timezone, fold) {
           h("span", { class: "tile-value" }, money(sum("amount"))),
           change("amount"),
         ),
-        tests > 0 &&
-          h(
-            "p",
-            {},
-            h("span", { class: "badge warn" }, `Includes ${money(tests)} of test payments`),
-            " No money has arrived for those, so the takings leave them out.",
-          ),
         h(
           "p",
           { class: "muted" },
@@ -297,7 +288,6 @@ function salesCard(sales, index, namesCurrency, timezone, fold) {
           { class: "muted small" },
           `The ${days.length} days before: ${money(sum("amount", before))}`,
           ` from ${plural(sum("orders", before), "order")}`,
-          testsBefore > 0 && `, including ${money(testsBefore)} of test payments`,
         ),
         chart(days, before, money),
       ),

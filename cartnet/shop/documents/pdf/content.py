@@ -96,7 +96,7 @@ def content_of(document: Document) -> Content:
     ]
     return Content(
         title_of(document),
-        _("Test payment: no money was charged.") if document.test else "",
+        _test_stamp(document) if document.test else "",
         _with_name(document.seller.name, document.seller.address),
         list(_recipients(document.buyer or Buyer())),
         [(label, value) for label, value in _facts(document) if value],
@@ -104,6 +104,12 @@ def content_of(document: Document) -> Content:
         _tax_table(document),
         [each for each in paragraphs if each],
     )
+
+
+def _test_stamp(document: Document) -> str:
+    if document.payment_method and document.payment_method.id == "stripe":
+        return _("Test payment: no money was charged.")
+    return _("This is a test order.")
 
 
 def title_of(document: Document) -> str:

@@ -63,7 +63,7 @@ def e_invoice(document: Document) -> bytes | None:
             for each in amounts.taxes
         )
     )
-    # An accountant's software must not book a test payment.
+    # An accountant's software must not book a test.
     if not is_complete or document.test or not buyer or not buyer.postal_address:
         return None
     root = _Writer(document, seller, buyer.postal_address, amounts).root()

@@ -61,6 +61,7 @@ def customer_mail(
         is_exchange = order.staff_entry and order.staff_entry.returned
         with_texts = bool(is_paid or is_exchange or order.first_shipped_at())
         blocks: list[Block] = [
+            *([_("This is a test order.")] if order.test else ()),
             *announcement.blocks,
             *_origin(order),
             *(preorder_notice(order) if announcement.has_address else ()),
