@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from cartnet.tools.backup.carry_over import LaterGroup, read_later_groups
 from cartnet.tools.backup.dropped import find_losses
 from cartnet.tools.backup.dropped_report import Loss, describe_losses
 from cartnet.tools.backup.order_numbers import find_highest_in_backup
@@ -23,16 +24,19 @@ class LaterData:
 
     :ivar losses: the changes of money and goods that the restore drops.
     :ivar highest_number: the highest order number, or 0.
+    :ivar groups: the revocations, erasures and unsubscribes to carry over.
     :ivar warnings: lines about the data that could not be compared.
     """
 
     losses: set[Loss] = field(default_factory=set)
     highest_number: int = 0
+    groups: list[LaterGroup] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
 
     def read(self, file: Path) -> None:
         """Read a backup of the same shop, without listing its orders."""
         self.highest_number = max(self.highest_number, find_highest_in_backup(file))
+        self.groups += read_later_groups(file)
 
     def compare(self, kept: Path, file: Path, *, is_copy: bool) -> None:
         """Read a backup of the same shop, and list the changes that ``kept`` lacks.

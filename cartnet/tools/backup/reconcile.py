@@ -123,8 +123,6 @@ def after_restore(
     for shard in shop.shards:
         reviews.begin_in_shard(shard.objects, review, now)
     _repeat_unsubscribes(inventory)
-    if (saved := settings.saved(inventory.objects)) and saved.marketing_consent_text:
-        notes.append(UNSUBSCRIBES_NOTE)
     notes.append(REVIEW_NOTE)
     notes += interrupt_invoice_series(inventory, now)
     # End the guests' sessions properly. A backup has no sessions, and a guest has no
@@ -144,6 +142,12 @@ def after_restore(
     _request_reload(inventory)
     shop.flush()
     return notes
+
+
+def warn_of_lost_unsubscribes(inventory: GroupCopy) -> list[str]:
+    """Return a warning if the shop asks its customers for marketing consent."""
+    saved = settings.saved(inventory.objects)
+    return [UNSUBSCRIBES_NOTE] if saved and saved.marketing_consent_text else []
 
 
 def _skip_log_indexes(last: int, now: int, made_at: int) -> int:

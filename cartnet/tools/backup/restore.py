@@ -20,6 +20,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import apply
 from cartnet.shop.shards.missing_shards import describe_missing
+from cartnet.tools.backup.carry_over import LaterGroup, carry_over
 from cartnet.tools.backup.file_writer import (
     add_empty_group,
     file_destination,
@@ -27,7 +28,7 @@ from cartnet.tools.backup.file_writer import (
 from cartnet.tools.backup.order_numbers import describe_next_number
 from cartnet.tools.backup.picture_references import describe_missing_from_backup
 from cartnet.tools.backup.pipeline import Destination, transfer_shop
-from cartnet.tools.backup.reconcile import after_restore
+from cartnet.tools.backup.reconcile import after_restore, warn_of_lost_unsubscribes
 from cartnet.tools.backup.taken_names import release_taken_names
 from cartnet.tools.backup.target_shards import (
     add_empty_shards,
@@ -37,7 +38,7 @@ from cartnet.tools.backup.target_shards import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Callable, Iterable, Sequence
     from contextlib import AbstractContextManager
     from pathlib import Path
 
@@ -77,6 +78,10 @@ API tokens, passwords and staff permissions are as in the backup. If you revoked
 after the backup was made, revoke them again. Second factors and their recovery codes,
 app keys and stored webhooks are also as in the backup."""
 
+CARRIED_OVER_NOTE: Final = """
+Revocations, erasures and unsubscribes were taken from the shop's later data. Repeat any
+that this report does not list, because that data may lack the latest ones."""
+
 CLOCK_BEHIND_NOTE: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set
 it and restore again: otherwise new orders may get the ids of lost ones."""
@@ -95,6 +100,7 @@ def restore(
     with_pictures: bool = True,
     as_rehearsal: bool = False,
     highest_number: int = 0,
+    later: Sequence[LaterGroup] = (),
 ) -> str:
     """Restore a backup, and return a report for the operator.
 
@@ -104,6 +110,7 @@ def restore(
         backup of such a copy always gives another one.
     :param highest_number: the highest order number known to have been used since the
         backup.
+    :param later: the shop's later revocations, erasures and unsubscribes.
     :raises ToolError: if a shop already exists, a shard has no addresses, or a
         write fails. No restored data is left behind.
     """
@@ -118,6 +125,7 @@ def restore(
                 notes += update_shard_map(shop)
             else:
                 remove_shard_map(shop, configuration)
+            notes += carry_over(shop, later, contents.made_at)
             progress("resolving pending orders")
             groups.record_restore(shop.inventory.objects, now)
             if as_rehearsal:
@@ -131,6 +139,8 @@ def restore(
                 feed_name=token_bytes(8).hex(),
                 highest_number=highest_number,
             )
+            if not later:
+                notes += warn_of_lost_unsubscribes(shop.inventory)
             notes.append(describe_next_number(shop.inventory.objects))
             missing = describe_missing_from_backup(contents, shop.inventory)
             return [*notes, f"Warning: {missing}"] if missing else notes
@@ -146,10 +156,12 @@ def restore(
     if backup.is_of_newer_shop:
         report += f"\nWarning: {NEWER_SHOP_WARNING}"
     report += LOGGED_OUT_NOTE
+    if later:
+        report += CARRIED_OVER_NOTE
     if not contents.credentials:
         report += NO_CREDENTIALS_NOTE
     else:
-        report += OLD_ACCESS_NOTE
+        report += "" if later else OLD_ACCESS_NOTE
         if configuration.operator_password is None:
             report += PASSWORD_FILE_NOTE
     if rehearsal.NOTICE not in report.splitlines():

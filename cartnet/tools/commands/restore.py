@@ -32,6 +32,9 @@ With --rehearsal, the real shop can keep running.
 FILE may be the address of the off-site backup, such as s3://NAME/PREFIX. The keys to
 access and decrypt that backup come from [backup] in the configuration. FILE may also be
 a stopped shop's data folder, such as a snapshot, with a majority of each group's files.
+
+Revocations, changed logins, erasures and unsubscribes are carried over from the shop's
+later data: the replaced files, the bucket, and the files *.backup beside FILE.
 """
 
 
@@ -69,6 +72,12 @@ def add_parser(commands: Subparsers) -> None:
         action="store_true",
         help="with --replace: go on even if orders, payments or changes of orders are"
         " dropped. Without it, they are listed, and nothing is changed",
+    )
+    parser.add_argument(
+        "--no-carry-over",
+        action="store_true",
+        help="do not repeat the later revocations, changed logins, erasures and"
+        " unsubscribes. Use this to undo one that was an accident",
     )
 
 
@@ -119,6 +128,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
             int(time.time()),
             as_rehearsal=parsed.rehearsal,
             highest_number=later.highest_number,
+            later=() if parsed.no_carry_over else later.groups,
         )
         is_real = NOTICE not in restored.splitlines()
         if is_real and live_shop.is_running(configuration, path):

@@ -6,10 +6,9 @@ import msgspec
 import pytest
 
 from cartnet.shop.settings.commands import SaveSettings
-from cartnet.tools.backup.reconcile import after_restore
-from tests.shop.log_fixture import START
+from cartnet.tools.backup.reconcile import warn_of_lost_unsubscribes
 from tests.tools.backup.history import History
-from tests.verification.offline.trade import SETTINGS, TERMS
+from tests.verification.offline.trade import SETTINGS
 
 
 @pytest.mark.parametrize(("wording", "warns"), [("Email me.", True), (None, False)])
@@ -20,6 +19,6 @@ def test_only_a_shop_that_asks_for_consent_is_warned(wording, warns):
     history.inventory(SaveSettings(None, None, 1, encoded, "hash", "boss"))
 
     with history.copy() as shop:
-        notes = after_restore(shop, TERMS, now=START, made_at=START, feed_name="new")
+        notes = warn_of_lost_unsubscribes(shop.inventory)
 
     assert any("unsubscribed" in note for note in notes) == warns
