@@ -12,5 +12,6 @@ The commands are in :mod:`cartnet.tools.backup`. Read in this order::
     upgrade_copy.py  copies the data folder before an upgrade on one server
     go_back.py       writes the script that returns to that copy
     raise_order_number.py  keeps that script from reusing order numbers
+    list_dropped_orders.py lists the orders that it would drop
     offsite/         continuous backups in a bucket
 """

@@ -19,7 +19,7 @@ from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.resources import resource
 from cartnet.config.demo_defaults import FILE_NAME
-from cartnet.ops.backups import raise_order_number
+from cartnet.ops.backups import list_dropped_orders, raise_order_number
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -48,6 +48,8 @@ _REFUSAL: Final = b"""\
 #!/bin/sh
 echo "This script is outdated, because the shop has been upgraded again since. Use the \
 go-back.sh of the latest upgrade, or restore a backup." >&2
+echo "If you have switched the link /opt/cartnet, switch it back with ln -sfn to the \
+installation that ran last." >&2
 exit 1
 """
 
@@ -56,10 +58,21 @@ _SCRIPT: Final = """\
 # Returns the shop to the data that cartnet {older} left. Everything that has happened
 # since is then missing from the shop. Stop cartnet, install cartnet {older}, and run
 # this script as the user who runs cartnet. If you have installed that release in
-# another place, give the path of its cartnet command as the argument.
+# another place, give the path of its cartnet command as an argument. If any orders
+# would be dropped, the script lists them and stops, unless you add --drop-changes.
 set -eu
 cartnet={cartnet}
-[ $# -eq 0 ] || cartnet=$(realpath "$1")
+drop_changes=no
+for argument; do
+    case $argument in
+        --drop-changes) drop_changes=yes ;;
+        -*) echo "Usage: sh $0 [--drop-changes] [CARTNET]" >&2; exit 2 ;;
+        /*) cartnet=$argument ;;
+        *) cartnet=$PWD/$argument ;;
+    esac
+done
+link=$(dirname "$(dirname "$cartnet")")
+installation={installation}
 data={data}
 copy={copy}
 cd {working_folder}
@@ -68,6 +81,13 @@ fail() {{
     echo "$1" >&2
     exit 1
 }}
+explain_link() {{
+    [ -L "$link" ] && [ "$(realpath "$link")" != "$installation" ] || return 0
+    [ -d "$installation" ] || installation=INSTALLATION_THAT_RAN_LAST
+    echo "The shop's data is unchanged. To go on with it, switch the link back as \
+root, and start cartnet: ln -sfn '$installation' '$link'" >&2
+}}
+trap explain_link EXIT
 [ -d "$copy" ] || fail "This script is outdated, because $copy no longer exists."
 [ -O "$copy" ] || fail "$copy belongs to another user. Run this script as that user."
 installed=$("$cartnet" --version)
@@ -80,8 +100,9 @@ Install cartnet {older}, or use the go-back.sh of the latest upgrade."
 # Each database contains an id, which an upgrade keeps and a restore replaces.
 set -- "$data"/*.db
 [ ! -e "$1" ] || grep -qsF {file_ids} "$@" "$data"/*.db-wal "$data"/*.db.set-aside-* ||
-    fail "This script is outdated, because the shop has been restored or has gone \
-back since the upgrade. To return to an earlier state, restore a backup."
+    {{ installation=; fail "This script is outdated, because the shop has been \
+restored or has gone back since the upgrade. To return to an earlier state, restore a \
+backup."; }}
 {key_check}\
 for lock in "$data"/*.db.lock; do
     ! command -v flock >/dev/null || [ ! -e "$lock" ] || flock -n "$lock" true ||
@@ -92,13 +113,19 @@ rm -f "$copy/shop.backup"
 "$cartnet" backup{config} --data "$copy" --with-credentials "$copy/shop.backup"
 python={python}
 [ -x "$python" ] || python=python3
+if ! "$python" -I "$copy/{lister}" "$copy/shop.backup" "$data" &&
+    [ $drop_changes = no ]; then
+    rm "$copy/shop.backup"
+    fail "Nothing was changed. To go back anyway, and lose those changes, repeat the \
+command with --drop-changes."
+fi
 numbers_raised=yes
 "$python" -I "$copy/{helper}" "$copy/shop.backup" "$data"/it*.db ||
     numbers_raised=no
 
 # Set the upgraded files aside. They are put back if the restore fails.
 aside=$(mktemp -d "$data/after-{newer}-XXXXXX")
-trap 'mv "$aside"/* "$data"; rmdir "$aside"' EXIT
+trap 'mv "$aside"/* "$data"; rmdir "$aside"; explain_link' EXIT
 trap 'exit 1' HUP INT TERM
 for file in "$data"/*.db "$data"/*.db-wal "$data"/*.db-shm "$data"/*.joined \\
     "$data"/*.has-data "$data/{password}"; do
@@ -152,7 +179,9 @@ def prepare(
     keys = "|".join(key for key, since in _NEW_KEYS.items() if since > version)
     key_check = _KEY_CHECK.format(keys=keys, source=source, older=release)
     helper = Path(raise_order_number.__file__)
-    shutil.copyfile(helper, draft / helper.name)
+    lister = Path(list_dropped_orders.__file__)
+    for file in (helper, lister):
+        shutil.copyfile(file, draft / file.name)
     script = _SCRIPT.format(
         older=release,
         newer=__version__,
@@ -160,6 +189,8 @@ def prepare(
         # The virtual environment may be gone by then, but not its interpreter.
         python=quote(str(Path(sys.executable).resolve())),
         helper=helper.name,
+        lister=lister.name,
+        installation=quote(str(Path(sys.prefix).resolve())),
         data=quote(str(copy.parent)),
         copy=quote(str(copy)),
         working_folder=quote(str(Path.cwd())),

@@ -31,6 +31,7 @@ FILES = {
     "s1r0.joined",
     "operator-password",
     "go-back.sh",
+    "list_dropped_orders.py",
     "raise_order_number.py",
 }
 

@@ -73,10 +73,10 @@ def buy(cluster):
         return guest.call("checkout", {"contact": CONTACT})["id"]
 
 
-def assert_goes_back_to(cluster, orders):
+def assert_goes_back_to(cluster, orders, *options):
     """Go back to the latest release, which must then have exactly these orders."""
     use(cluster, LATEST)
-    done = go_back(cluster)
+    done = go_back(cluster, *options)
     assert done.returncode == 0, done
     cluster.start_all()
     with cluster.operator() as operator:
@@ -131,7 +131,7 @@ def test_stored_shop(tmp_path):
         wrapper = tmp_path / "dated-cartnet"
         wrapper.write_text(f'#!/bin/sh\nexec {shlex.join(map(str, dated))} "$@"\n')
         wrapper.chmod(0o700)
-        done = go_back(cluster, wrapper.name)
+        done = go_back(cluster, wrapper.name, "--drop-changes")
         assert done.returncode == 0, done
         shop.start()
 
@@ -168,7 +168,7 @@ def test_killed_at_each_step(cluster, orders):
         cluster.stop()
 
     assert copies(cluster) == [COPY_NAME]
-    assert_goes_back_to(cluster, orders)
+    assert_goes_back_to(cluster, orders, "--drop-changes")
 
 
 @pytest.mark.parametrize("options", [(), ("--processes",)], ids=["one", "processes"])
@@ -186,7 +186,7 @@ def test_added_shard(cluster, options):
     cluster.stop()
 
     assert cluster.logs().count("upgrade: to go back") == 1
-    assert_goes_back_to(cluster, orders)
+    assert_goes_back_to(cluster, orders, "--drop-changes")
 
 
 def test_processes_that_start_together(cluster, orders):
@@ -212,7 +212,30 @@ def test_one_replica_at_a_time(cluster):
     cluster.stop()
 
     assert copies(cluster) == [COPY_NAME]
-    assert_goes_back_to(cluster, orders)
+    assert_goes_back_to(cluster, orders, "--drop-changes")
+
+
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_new_order_is_dropped_only_on_request(cluster, orders, tmp_path, is_killed):
+    cluster.start_all()
+    cluster.wait_until_upgraded()
+    lost = buy(cluster)
+    cluster.kill("all") if is_killed else cluster.stop()
+    use(cluster, LATEST)
+    older, link = tmp_path / "older", tmp_path / "link"
+    older.mkdir()
+    (older / "bin").symlink_to(sysconfig.get_path("scripts"))
+    link.symlink_to(older)
+    before = sorted(cluster.folder.glob("db/*.db"))
+
+    refused = go_back(cluster, link / "bin" / "cartnet")
+
+    assert refused.returncode == 1
+    assert refused.stdout.endswith(f"Keep this list:\n  order 4 ({lost}): placed\n")
+    assert "repeat the command with --drop-changes" in refused.stderr
+    assert f"ln -sfn '{Path(sys.prefix).resolve()}' '{link}'" in refused.stderr
+    assert sorted(cluster.folder.glob("db/*.db")) == before
+    assert_goes_back_to(cluster, orders, "--drop-changes")
 
 
 def test_script_changes_nothing_unless_it_succeeds(cluster, orders, tmp_path):
@@ -250,7 +273,7 @@ def test_raised_order_number_is_not_reused(cluster, has_orders):
     cluster.kill("all")
     use(cluster, LATEST)
 
-    done = go_back(cluster)
+    done = go_back(cluster, "--drop-changes")
 
     assert (done.returncode, done.stderr) == (0, "")
     assert "reset-operator-password" not in done.stdout
