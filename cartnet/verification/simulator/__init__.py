@@ -91,5 +91,5 @@ Random simulations leave this code to unit tests and system tests:
 - repairing a ledger that has lost entries;
 - refunds from Stripe's dashboard, idempotency keys that Stripe forgets, refund webhooks
   that never arrive, refunds that are not owed, and the deadline of a bank transfer, a
-  direct debit or an addition.
+  direct debit or an order that staff entered.
 """

@@ -27,13 +27,13 @@ _DEADLINES: Final = (
     "SELECT ends_at - ? * COALESCE(is_open, 0) FROM holds JOIN orders USING (log_index)"
     " LEFT JOIN payment_sessions USING (log_index)"
     " WHERE COALESCE(breakdown, '') NOT LIKE '%bank_transfer%'"
-    " AND COALESCE(staff_entry, '') NOT LIKE '%ships_with%'"
+    " AND staff_entry IS NULL"
     " AND log_index NOT IN"
     " (SELECT order_index FROM order_events WHERE what = 'clearing')"
 )
 """Selects the payment deadlines that a simulation waits for. It leaves out bank
-transfers, direct debits and additions, which may take days. The parameter is the grace
-period of an open Stripe session.
+transfers, direct debits and orders by staff, which may take days. The parameter is the
+grace period of an open Stripe session.
 """
 
 
