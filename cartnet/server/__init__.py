@@ -14,6 +14,9 @@ Read in this order::
     alerts.py              assembles the alert mails and the ping
     process.py             starts and stops one process
     old_copy_guard.py      keeps a shop closed whose files are older than its bucket
+    refusal.py             stores that decision
+    unclean_stops.py       skips numbers after a long interruption of a single server
+    marker_files.py        the files that those three keep in the data folder
     last_upload.py         has a stopping process wait for the off-site backup
     system_environment.py  the real clock, randomness, network, disk and threads
     shard_lookup.py        reads the shard map before a process starts

@@ -8,7 +8,9 @@ Any other process tells its replicas up to which index the bucket has committed 
 They then elect only a leader that has those entries. Raft guarantees that for every
 leader anyway, so this stops no group but one of old copies.
 
-If the bucket does not answer, the shop opens, and the uploader compares later.
+A refusal is stored, and stands in for the bucket while that does not answer. Without
+one, the shop then opens, and the uploader compares later. It also opens if the newest
+chain turns out to be a clone's.
 """
 
 from __future__ import annotations
@@ -20,10 +22,11 @@ from collections import defaultdict
 from contextlib import closing
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from msgspec.structs import replace
 from typing_extensions import override
 
 from cartnet.base.logs.terminal import warn
-from cartnet.ops.backups.offsite.end_lookup import look_up
+from cartnet.ops.backups.offsite.end_lookup import BucketState, look_up
 from cartnet.ops.backups.offsite.layout import original_id
 from cartnet.ops.backups.offsite.remedies import describe_closed_shop
 from cartnet.ops.replica_files import connect_read_only
@@ -33,6 +36,7 @@ from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.recovery import latest_configuration
+from cartnet.server.refusal import Refusal, read_refusal, remove_refusal, save_refusal
 from cartnet.supervisor.lifeline import SUPERVISED
 from cartnet.supervisor.periodic_check import PeriodicCheck
 
@@ -42,7 +46,6 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.config.placement import ProcessPlan
-    from cartnet.ops.backups.offsite.end_lookup import BucketState
     from cartnet.ops.backups.offsite.lost_chains import ChainEnd
     from cartnet.supervisor.health import ProcessHealth
 
@@ -81,36 +84,35 @@ class OldCopyGuard(PeriodicCheck):
         super().__init__(health.environment.clock, logger)
         self._plan = plan
         self._health = health
-        self._message = ""
+        self._data = plan.configuration.data
+        self._refusal: Refusal | None = None
         # For each group whose local files are all behind the bucket, by name: its
         # original id, and the bucket's last index.
         self._behind: dict[str, tuple[str, int]] = {}
 
-    def check(self) -> None:
+    def check(self) -> bool:
         """Ask the bucket, and set the process's ``committed_indexes``. This blocks.
 
+        :return: whether the bucket has answered with a chain to compare the files with.
         :raises StartError: if all files of a group are older than the bucket.
         """
         if SUPERVISED in os.environ:
             self._health.committed_indexes = json.loads(os.getenv(_COMMITTED, "{}"))
-            return
+            return False
         configuration = self._plan.configuration
-        assert configuration.offsite is not None
-        name = configuration.topology.inventory.name
+        name, settings = configuration.topology.inventory.name, configuration.offsite
         if not (inventory := self._read_logs().get(name)):
-            return
+            return False
         shop = next(iter(inventory.values())).group_id
-        if (bucket := look_up(configuration.offsite, shop)) is None:
-            return
-        # Read the files again, in case another process is running and uploading them.
-        logs = self._read_logs()
-        if any(_has_own_history(log, bucket) for log in logs[name].values()):
-            return
-        end = bucket.newest
-        self._message = describe_closed_shop(configuration, end.time, bucket.address)
-        for group, files in logs.items():
-            self._compare(group, files, end)
+        stored = read_refusal(self._data, shop)
+        answer = look_up(settings, shop) if settings else None
+        bucket = answer or (stored.bucket if stored else None)
+        if isinstance(bucket, BucketState):
+            self._compare(shop, bucket, stored, is_reachable=answer is not None)
+        if not self._behind:
+            remove_refusal(self._data)
         self._publish()
+        return isinstance(answer, BucketState)
 
     def _read_logs(self) -> dict[str, dict[str, _Log]]:
         """Return the logs of this process's replicas, by group and replica."""
@@ -120,15 +122,68 @@ class OldCopyGuard(PeriodicCheck):
                 logs[self._plan.group_of(name).name][name] = log
         return logs
 
-    def _compare(self, group: str, files: dict[str, _Log], end: ChainEnd) -> None:
-        """Note a group whose files are all behind, or raise if it has no others."""
-        logs = files.values()
-        if not logs or not all(log.is_behind(end) for log in logs):
+    def _compare(
+        self,
+        shop: str,
+        bucket: BucketState,
+        stored: Refusal | None,
+        *,
+        is_reachable: bool,
+    ) -> None:
+        """Note the groups whose files are all behind, or raise if one has no others."""
+        configuration, end = self._plan.configuration, bucket.newest
+        # Read the files again, in case another process is running and uploading them.
+        logs = self._read_logs()
+        inventory = logs[configuration.topology.inventory.name].values()
+        if any(_has_own_history(log, bucket) for log in inventory):
             return
-        if all(voter in files for log in logs for voter in log.voters):
-            raise StartError(self._message)
-        group_id = next(iter(logs)).group_id
-        self._behind[group] = original_id(group_id), end.indexes[group_id]
+        behind = {
+            group: files
+            for group, files in logs.items()
+            if files and all(log.is_behind(end) for log in files.values())
+        }
+        if not behind:
+            return
+        is_closed = any(
+            all(voter in files for log in files.values() for voter in log.voters)
+            for files in behind.values()
+        )
+        message = describe_closed_shop(configuration, end.time, bucket.address)
+        self._refusal = Refusal(
+            shop, bucket, message, stored.compared if stored else ""
+        )
+        # A replica that merely lags must not wait for the whole backup to be replayed.
+        if is_closed or stored:
+            save_refusal(self._data, self._refusal)
+            if is_reachable and self._has_second_server(logs):
+                return
+        if is_closed:
+            raise StartError(message)
+        for group, files in behind.items():
+            group_id = next(iter(files.values())).group_id
+            self._behind[group] = original_id(group_id), end.indexes[group_id]
+
+    def _has_second_server(self, logs: dict[str, dict[str, _Log]]) -> bool:
+        """Return whether a clone has written the chain that the files are behind."""
+        # Imported here because it is slow to import.
+        from cartnet.ops.backups.offsite import second_server
+
+        settings, refusal = self._plan.configuration.offsite, self._refusal
+        assert settings is not None and refusal is not None  # noqa: PT018
+        ends = {
+            name: log.last_index
+            for files in logs.values()
+            for name, log in files.items()
+            if self._plan.group_of(name).kind == "shard"
+        }
+        newest = refusal.bucket.newest.path
+        if (compared := json.dumps([newest, ends])) == refusal.compared:
+            return False
+        found = second_server.detect(settings, newest, map(self._plan.database, ends))
+        if found is False:
+            self._refusal = replace(refusal, compared=compared)
+            save_refusal(self._data, self._refusal)
+        return bool(found)
 
     def _publish(self) -> None:
         self._health.committed_indexes = dict(self._behind.values())
@@ -137,18 +192,24 @@ class OldCopyGuard(PeriodicCheck):
     @override
     async def _run(self) -> None:
         """Report the groups that cannot elect a leader, until each has one."""
-        problems = self._health.environment.setup_problems
+        problems, refusal = self._health.environment.setup_problems, self._refusal
+        if refusal is None:
+            return
         while self._behind:
             await self._pause(_CHECK_SECONDS)
             stuck = [name for name in list(self._behind) if await self._is_stuck(name)]
             self._publish()
             if stuck and "backup_ahead" not in problems:
                 problems["backup_ahead"] = (
-                    f"{self._message} But if a host that is still down has the newer"
-                    " data, simply start it."
+                    f"{refusal.message} But if a host that is still down has the newer"
+                    " data, simply start it. If a copy of the shop has run on other"
+                    " servers, first restart cartnet on all hosts: it then opens if it"
+                    " has orders or payments that the copy lacks."
                 )
+                save_refusal(self._data, refusal)
                 warn(self._logger, problems["backup_ahead"])
         problems.pop("backup_ahead", None)
+        remove_refusal(self._data)
 
     async def _is_stuck(self, name: str) -> bool:
         """Return whether a majority of a group runs, and none has the bucket's entries.

@@ -50,6 +50,7 @@ if TYPE_CHECKING:
     from cartnet.config.placement import ProcessPlan
     from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
     from cartnet.server.old_copy_guard import OldCopyGuard
+    from cartnet.server.unclean_stops import RunRecorder
     from cartnet.supervisor.cluster import Cluster
     from cartnet.supervisor.group_waits import GroupWaits
     from cartnet.supervisor.shard_launcher import ShardLauncher
@@ -93,8 +94,10 @@ class Process(Service):
         launcher: ShardLauncher | None = None,
         waits: GroupWaits | None = None,
         old_copy_guard: OldCopyGuard | None = None,
+        run_recorder: RunRecorder | None = None,
     ) -> None:
         self._old_copy_guard = old_copy_guard
+        self._run_recorder = run_recorder
         self._launcher = launcher
         self._waits = waits
         self._plan = plan
@@ -174,8 +177,9 @@ class Process(Service):
             )
         # Check before the files are locked, so that a service manager's repeated starts
         # do not get in the way of the restore that the error advises.
-        if self._old_copy_guard is not None:
-            self._old_copy_guard.check()
+        is_compared = self._old_copy_guard is not None and self._old_copy_guard.check()
+        if self._run_recorder is not None:
+            self._run_recorder.check(is_compared=is_compared)
         # A restored inventory already has an operator, so no password file is written.
         first = configuration.topology.inventory.preference[:1]
         is_new = not any(os.path.exists(self._plan.database(name)) for name in first)
@@ -190,6 +194,8 @@ class Process(Service):
             print_line(f"warning  {line}")
         # Copy the data last, so that no copy is made if a step above fails.
         copy_before_upgrade(self._plan, self._announce_upgrade)
+        if self._run_recorder is not None:
+            self._run_recorder.begin()
         if self._console is not None:
             self._console.start()
 
@@ -215,6 +221,8 @@ class Process(Service):
             self._waits.start()
         if self._old_copy_guard is not None:
             self._old_copy_guard.start()
+        if self._run_recorder is not None:
+            self._run_recorder.start()
         await self._report_when_serving()
         if self._plan.sample and self._console is not None and self.running:
             await self._load_sample(self._console)
@@ -509,6 +517,8 @@ class Process(Service):
             with self._logger.failuresHandled("the last upload failed"):
                 await self._upload_last_changes()
         await self._supervisor.stop()
+        if self._run_recorder is not None:
+            self._run_recorder.end()
         if console is not None:
             await console
         if self._admin_port is not None:

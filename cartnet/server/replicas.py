@@ -6,9 +6,10 @@ group. On PostgreSQL, a stateless gateway takes its place.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from twisted.internet.defer import Deferred, DeferredLock, ensureDeferred, succeed
 from twisted.logger import Logger
@@ -28,8 +29,11 @@ from cartnet.server.background_jobs import (
 )
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.handlers import make_handlers
+from cartnet.server.marker_files import NUMBERS_TO_SKIP
 from cartnet.server.pictures import make_picture_replica
+from cartnet.server.unclean_stops import SkippingStore
 from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
+from cartnet.shop.api.leader_tasks import TaskGroup
 from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.assembly.witnesses import find_witness
@@ -52,6 +56,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.replica import Replica
     from cartnet.replication.rpc.arguments import Supervise
     from cartnet.server.postgres_groups import DatabaseGroups
+    from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.supervisor.interfaces import HostedReplica
 
 
@@ -246,7 +251,8 @@ class ReplicaFactory:
         def make_calls(
             store: Store, on_fatal_error: Callable[[Failure], None]
         ) -> RequestHandler:
-            reset_mailer = leader_jobs = None
+            reset_mailer = None
+            leader_jobs: LeaderTask | None = None
             # Mails read only the logo from the picture store, so the store can share
             # the inventory client's connections.
             logos = ReplicatedStore(inventory, self._membership, environment)
@@ -255,6 +261,12 @@ class ReplicaFactory:
                     configuration, settings, logos, self._reactor, environment, logger
                 )
             elif group.kind == "inventory":
+                skipping = []
+                if os.path.exists(configuration.data / NUMBERS_TO_SKIP):
+                    skipping = [
+                        SkippingStore(store, configuration, environment, logger)
+                    ]
+                    store = cast("Store", skipping[0])
                 context = make_job_context(
                     configuration,
                     settings,
@@ -267,7 +279,8 @@ class ReplicaFactory:
                     on_fatal_error,
                     shard_map,
                 )
-                leader_jobs = make_leader_jobs(context, self._health)
+                jobs = make_leader_jobs(context, self._health)
+                leader_jobs = TaskGroup(*skipping, jobs)
             health = self._health
             return make_handlers(
                 store,

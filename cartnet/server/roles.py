@@ -32,10 +32,12 @@ from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import group_clients, with_stripe, with_tls
+from cartnet.server.marker_files import REFUSAL
 from cartnet.server.pictures import connect_to_replicas, make_picture_library
 from cartnet.server.process import Process
 from cartnet.server.replicas import ReplicaFactory, log_file_error
 from cartnet.server.system_environment import process_clock, system_environment
+from cartnet.server.unclean_stops import RunRecorder
 from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.shop.shards.follower import ShardMap
@@ -255,6 +257,7 @@ def make_service(
         launcher=launcher,
         waits=waits,
         old_copy_guard=_make_old_copy_guard(plan, health, logger),
+        run_recorder=_make_run_recorder(plan, environment, logger),
     )
     service = LoggedService(logs.process, process)
     expiry_warnings(plan, environment, logger).setServiceParent(service)
@@ -364,13 +367,26 @@ def _make_process_health(
 def _make_old_copy_guard(
     plan: ProcessPlan, health: ProcessHealth, logger: Logger
 ) -> OldCopyGuard | None:
-    """Return the guard of a process whose replicas have an off-site backup."""
+    """Return the guard of a process whose replicas have, or had, an off-site backup."""
     configuration = plan.configuration
-    if not configuration.offsite or configuration.engine or configuration.rehearsal:
+    is_needed = configuration.offsite or os.path.exists(configuration.data / REFUSAL)
+    if not is_needed or configuration.engine or configuration.rehearsal:
         return None
     from cartnet.server.old_copy_guard import OldCopyGuard
 
     return OldCopyGuard(plan, health, logger)
+
+
+def _make_run_recorder(
+    plan: ProcessPlan, environment: Environment, logger: Logger
+) -> RunRecorder | None:
+    """Return the recorder of a process that runs or supervises inventory replicas."""
+    configuration = plan.configuration
+    if configuration.engine or configuration.rehearsal or SUPERVISED in os.environ:
+        return None
+    if {*plan.replicas}.isdisjoint(configuration.topology.inventory.names):
+        return None
+    return RunRecorder(plan, environment, logger)
 
 
 def _make_checkout_watchdog(

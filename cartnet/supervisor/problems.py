@@ -82,6 +82,11 @@ KINDS: Final = {
         "the shop has lost orders that its off-site backup has",
         f"See {cite_manual('operator/restoring', 'After a snapshot was put back')}.",
     ),
+    "numbers_warning": Kind(
+        "order and invoice numbers have changed after an interruption",
+        "Tell the accountant. This problem ends when you restart cartnet.",
+        is_notice=True,
+    ),
     "disk": Kind(
         "a disk is filling up",
         "Delete files or enlarge the disk. A replica stops when the disk of its data "
@@ -173,8 +178,12 @@ For the manual:
 :kind recovery_warning: The data folder has a file with committed writes that
     ``cartnet recover`` has discarded.
 :kind backup_ahead: The off-site backup has writes that the shop lacks, as after a
-    provider's snapshot was put back. That backup is never deleted. This problem ends
-    when you restore the shop, or delete that backup.
+    provider's snapshot was put back, or a second server has run a copy of the shop.
+    That backup is never deleted. This problem ends when you restore the shop, or delete
+    that backup.
+:kind numbers_warning: A single server has skipped order numbers, and begun a new series
+    of invoices, because it was off for over an hour without a clean stop. If
+    ``[mail] owner`` is set, the owner gets a mail instead.
 :kind disk: The disk of a host's data, log or backup folder has less than 10% and less
     than 20 GiB free. Or less than 10% and fewer than 100,000 of its inodes are free.
     PostgreSQL's own disk is not measured.

@@ -74,6 +74,10 @@ EXAMPLES = {
         "The logs in /log on 10.0.0.1 have gaps. Lost audit events: at least 30. Other"
         " lost entries: at least 2.",
     ),
+    "numbers_warning": (
+        {"setup_problems": {"numbers_warning": "It has skipped some."}},
+        "It has skipped some.",
+    ),
     "encoding_warning": (
         {"setup_problems": {"encoding_warning": "It is LATIN1.", "of_0.99": "New."}},
         "It is LATIN1.",

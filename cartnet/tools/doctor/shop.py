@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 import ssl
 import time  # noqa: TID251 (commands use the real system)
@@ -17,6 +18,8 @@ from prometheus_client.parser import text_string_to_metric_families
 from cartnet.base.manual import cite_manual
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import describe_group
+from cartnet.server.marker_files import REFUSAL, read_group_row
+from cartnet.server.refusal import read_refusal
 from cartnet.shop.api.responses import ShopId
 from cartnet.supervisor.problems import KINDS
 from cartnet.supervisor.upgrade_admin import advise_on_upgrade
@@ -97,6 +100,9 @@ def identify(server: WebServer) -> Identity | None:
 
 
 def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Finding]:
+    if refusal_message := _find_refusal(configuration):
+        yield failed("shop", f"It has refused to open. {refusal_message}")
+        return
     server = local_server(configuration)
     if server is None:
         yield skipped("shop", "[console] listen names no web server on this machine.")
@@ -144,6 +150,16 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
             f"Another program answers at {server.host}. Stop it, or change [console]"
             " listen.",
         )
+
+
+def _find_refusal(configuration: Configuration) -> str | None:
+    """Return why the last start has refused the files that are in the data folder."""
+    data, names = configuration.data, configuration.topology.inventory.names
+    if configuration.engine is not None or not os.path.exists(data / REFUSAL):
+        return None
+    row = read_group_row(data / f"{name}.db" for name in names)
+    refusal = read_refusal(data, row.group_id if row else None)
+    return refusal.message if refusal else None
 
 
 def _list_problems(

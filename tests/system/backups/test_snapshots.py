@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 import shutil
@@ -15,6 +16,8 @@ from threading import Event
 
 import pytest
 
+from cartnet.server.marker_files import REFUSAL as REFUSAL_FILE
+from cartnet.server.marker_files import RUNNING
 from tests.system.backups.offsite_shop import (
     ONE_SERVER,
     folder_settings,
@@ -285,6 +288,179 @@ def test_clone_that_has_outsold_the_shop_does_not_close_it(shop):
 
         assert stored_orders(cluster, sales) == sales
         eventually(lambda: ("backup_ahead", "") in listed(cluster), "the problem", 0.2)
+
+
+def test_refusal_stands_until_a_restore_while_the_bucket_is_silent(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        lost = lose_sales(cluster)
+        message = cluster.failed_start()
+
+        with unreachable_bucket(cluster):
+            assert cluster.failed_start() == message
+            assert f"refused to open. {REFUSAL}" in cluster.tool("doctor").stdout
+            run_tool(cluster, *commands(message)[1])
+            assert "refused to open" not in cluster.tool("doctor").stdout
+            cluster.start_all()
+
+        assert not {*chain(*lost)} & {*chain(*sell(cluster, 5))}
+        assert not (cluster.folder / "db" / REFUSAL_FILE).exists()
+
+
+def test_bucket_without_the_later_writes_clears_a_refusal(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        lose_sales(cluster)
+        cluster.failed_start()
+        for folder in cluster.folder.with_name("bucket").iterdir():
+            shutil.rmtree(folder)
+
+        cluster.start_all()
+
+        assert not (cluster.folder / "db" / REFUSAL_FILE).exists()
+
+
+def test_snapshot_with_the_orders_of_an_older_chain_is_refused(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+        sell(cluster, 1)
+        cluster.stop()
+        shutil.copytree(cluster.folder / "db", cluster.folder / "snapshot")
+        cluster.start_all()
+        sell(cluster, 3)
+        wait_until_uploaded(cluster)
+        put_back_again(cluster)
+
+        assert cluster.failed_start().startswith(REFUSAL)
+
+        assert json.loads((cluster.folder / "db" / REFUSAL_FILE).read_text())[
+            "compared"
+        ]
+
+
+def run_beside_a_clone(cluster, act):
+    """Clone a running shop, act in it, kill it, and let the clone sell more.
+
+    The two share their ports, so they take turns. Each has a bucket of its own, and the
+    clone's chain is then added to the shop's.
+
+    :param act: called with a bookkeeper and an order from before the clone.
+    """
+    data, real, clone = (cluster.folder / name for name in ("db", "real", "clone"))
+    bucket = cluster.folder.with_name("bucket")
+    cluster.start_all()
+    with bookkeeper(cluster) as staff:
+        staff.open_shop()
+        order = staff.buy()
+        wait_until_uploaded(cluster)
+        cluster.processes["all"].send_signal(signal.SIGSTOP)
+        shutil.copytree(data, clone)
+        shutil.copytree(bucket, cluster.folder / "clones-bucket")
+        cluster.processes["all"].send_signal(signal.SIGCONT)
+        result = act(staff, order)
+    wait_until_uploaded(cluster)
+    cluster.kill("all")
+    data.rename(real)
+    clone.rename(data)
+    shops_bucket = bucket.rename(cluster.folder / "shops-bucket")
+    (cluster.folder / "clones-bucket").rename(bucket)
+    cluster.start_all()
+    sell(cluster, 3)
+    wait_until_uploaded(cluster)
+    cluster.stop()
+    shutil.copytree(shops_bucket, bucket, dirs_exist_ok=True)
+    shutil.rmtree(data)
+    real.rename(data)
+    return result
+
+
+@pytest.mark.parametrize("pays", [False, True], ids=["order", "payment"])
+def test_shop_with_a_sale_that_its_clone_lacks_opens(shop, pays):
+    with shop() as cluster:
+        order = run_beside_a_clone(
+            cluster, lambda staff, old: staff.pay(old) if pays else staff.buy()
+        )
+
+        cluster.start_all()
+
+        with bookkeeper(cluster) as staff:
+            found = staff.staff("get_order", order=order["id"])
+        assert (found["number"], found["status"]) == (order["number"], order["status"])
+        eventually(lambda: ("backup_ahead", "") in listed(cluster), "the problem", 0.2)
+        assert "A second server has run a copy of this shop" in cluster.logs()
+        assert "snapshot" not in (cluster.folder / "logs" / "cartnet.log").read_text()
+        assert not (cluster.folder / "db" / REFUSAL_FILE).exists()
+
+
+def test_writes_other_than_sales_do_not_make_a_second_server(shop):
+    with shop() as cluster:
+        run_beside_a_clone(cluster, lambda staff, _: staff.staff("create_guest"))
+
+        assert cluster.failed_start().startswith(REFUSAL)
+
+
+def let_two_hours_pass(cluster):
+    marker = cluster.folder / "db" / RUNNING
+    marker.write_text(str(int(marker.read_text()) - 7200))
+
+
+@LAYOUTS
+def test_old_snapshot_repeats_no_number_while_the_bucket_is_silent(shop, groups, owner):
+    with shop(groups, owner.ini) as cluster:
+        cluster.warnings.append(r"warning  The shop was off for over an hour .+\n")
+        cluster.start_all()
+        lost = lose_sales(cluster)
+        let_two_hours_pass(cluster)
+
+        with unreachable_bucket(cluster):
+            cluster.start_all()
+            new = sell(cluster, 5)
+
+        assert min(sale[1] for sale in new) > max(sale[1] for sale in lost)
+        assert not {sale[2] for sale in new} & {sale[2] for sale in lost}
+        eventually(
+            lambda: any("numbers continue at" in m.body() for m in owner.smtp.received),
+            "the owner's mail",
+        )
+        cluster.kill("all")
+        run_tool(cluster, "check")
+
+
+def test_long_power_cut_changes_nothing_if_the_bucket_answers(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+        sell(cluster, 1)
+        wait_until_uploaded(cluster)
+        cluster.kill("all")
+        let_two_hours_pass(cluster)
+
+        cluster.start_all()
+
+        assert sell(cluster, 1)[0][1:] == (2, "INV-2")
+        cluster.stop()
+        assert not (cluster.folder / "db" / RUNNING).exists()
+
+
+def test_backup_continues_after_a_recovery(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+        cluster.stop()
+        for file in cluster.folder.glob("db/*[12].db*"):
+            file.unlink()
+        for group in THREE_REPLICAS:
+            run_tool(cluster, "recover", "--yes", group)
+
+        start_host(cluster, 0)
+
+        sell(cluster, 1)
+        wait_until_uploaded(cluster)
+        assert ("offsite", "") not in listed(cluster)
 
 
 def test_one_host_of_three_is_never_replaced(shop):

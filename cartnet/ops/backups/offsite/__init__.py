@@ -22,6 +22,7 @@ Read in this order::
     lost_chains.py finds a chain with writes that the shop has lost
     remedies.py    tells the operator what to do about such a chain
     end_lookup.py  asks the bucket for its newest chain while the shop starts
+    second_server.py  tells a clone's chain from a shop's lost writes
     start_indexes.py  keeps the groups' log indexes until the bucket answers
     progress.py    what the uploader reports
     child.py       runs the uploader in a child process

@@ -11,7 +11,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import takewhile
-from typing import Final
+from typing import Final, Literal, TypeAlias
 
 import msgspec
 
@@ -24,12 +24,16 @@ from cartnet.ops.backups.offsite.lost_chains import (
     ChainEnd,
     choose_address,
     find_newest_end,
+    is_of_second_server,
     list_lost,
     read_end,
 )
 
-START_WAIT_SECONDS_MAX: Final = 4.0
-"""The longest that a starting shop waits for the bucket of its off-site backup."""
+FIRST_ANSWER_SECONDS_MAX: Final = 4.0
+"""The longest that a starting shop waits for its bucket's first answer."""
+
+START_WAIT_SECONDS_MAX: Final = 30.0
+"""The longest that a starting shop waits for a bucket that answers slowly."""
 
 _PROBES: Final = 16
 """The number of rounds that one step of the search requests in parallel."""
@@ -39,7 +43,8 @@ class BucketState(msgspec.Struct, frozen=True):
     """The chains that a starting shop compares its files with.
 
     :ivar address: the backup to restore if the shop lacks writes of ``newest``.
-    :ivar lost: the chains that an uploader has already recorded as lost.
+    :ivar lost: the chains that an uploader has already recorded as lost, except those
+        of a second server.
     """
 
     newest: ChainEnd
@@ -47,35 +52,62 @@ class BucketState(msgspec.Struct, frozen=True):
     lost: list[ChainEnd]
 
 
+Answer: TypeAlias = BucketState | Literal["empty"] | None
+"""``empty`` if the bucket has no chain of the shop, or None if it cannot be read."""
+
+
 class _Request(msgspec.Struct):
     settings: Offsite
     shop: str
 
 
-def look_up(settings: Offsite, shop: str) -> BucketState | None:
+def look_up(settings: Offsite, shop: str) -> Answer:
     """Run :func:`read_state` in a child, and return None if that fails. This blocks.
 
     A failure is not reported here, because the uploader meets and reports it too.
     """
-    with suppress(OSError, msgspec.DecodeError):
+    limits = FIRST_ANSWER_SECONDS_MAX, START_WAIT_SECONDS_MAX
+    output = ask_child(__name__, _Request(settings, shop), *limits)
+    answer: Answer = msgspec.json.decode(output or b"null", type=Answer)
+    return answer
+
+
+def ask_child(
+    module: str, request: object, first_seconds: float, total_seconds: float
+) -> bytes | None:
+    """Run a module with a JSON request as its input. Return its output if it succeeds.
+
+    :param first_seconds: the time within which it must print anything.
+    """
+    with suppress(OSError):
         child = subprocess.Popen(
-            [sys.executable, "-P", "-m", __name__],
+            [sys.executable, "-P", "-m", module],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
         )
-        request = msgspec.json.encode(_Request(settings, shop))
         try:
-            answer, _ = child.communicate(request, START_WAIT_SECONDS_MAX)
+            try:
+                output, _ = child.communicate(
+                    msgspec.json.encode(request), first_seconds
+                )
+            except subprocess.TimeoutExpired as expired:
+                if not expired.output:
+                    raise
+                output, _ = child.communicate(timeout=total_seconds - first_seconds)
         except subprocess.TimeoutExpired:
             child.kill()
             # A process that hangs on a network share may not even die.
             with suppress(subprocess.TimeoutExpired):
                 child.communicate(timeout=1)
             return None
-        state: BucketState | None = msgspec.json.decode(answer, type=BucketState | None)
-        return state
+        return None if child.returncode else output
     return None
+
+
+def open_reader(settings: Offsite) -> BucketReader:
+    assert settings.encryption_key is not None
+    return BucketReader(open_bucket(settings), Cipher(settings.encryption_key))
 
 
 def _count_by_search(bucket: Bucket, chain: str) -> int:
@@ -103,7 +135,8 @@ def read_state(reader: BucketReader, shop: str) -> BucketState | None:
     newest = find_newest_end(reader, shop, _count_by_search)
     if newest is None:
         return None
-    paths = list_lost(reader.bucket, shop)
+    recorded = list_lost(reader.bucket, shop)
+    paths = [path for path in recorded if not is_of_second_server(reader, path)]
     lost = [end for path in paths if (end := read_end(reader, path, _count_by_search))]
     return BucketState(newest, choose_address(reader, newest.path), lost)
 
@@ -111,10 +144,12 @@ def read_state(reader: BucketReader, shop: str) -> BucketState | None:
 def main() -> None:
     """Answer the request on standard input."""
     request = msgspec.json.decode(sys.stdin.buffer.read(), type=_Request)
-    key = request.settings.encryption_key
-    assert key is not None
-    reader = BucketReader(open_bucket(request.settings), Cipher(key))
-    sys.stdout.buffer.write(msgspec.json.encode(read_state(reader, request.shop)))
+    reader = open_reader(request.settings)
+    has_chains = reader.chain_paths(request.shop)
+    sys.stdout.buffer.write(b"\n")  # This tells the parent that the bucket answers.
+    sys.stdout.buffer.flush()
+    answer = read_state(reader, request.shop) if has_chains else "empty"
+    sys.stdout.buffer.write(msgspec.json.encode(answer))
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ A backup *chain* is a full backup (the *base*), followed by batches of new log e
     SHOP/CHAIN/base/contents   its table of contents, written after the first round
     SHOP/CHAIN/00000001        the rounds
     SHOP/origin/record         the shop that this one was restored from, if any
-    SHOP/lost/CHAIN            an empty record: the shop has lost writes of this chain
+    SHOP/lost/CHAIN            a record that the shop lacks writes of this chain
     pictures/HMAC-OF-NAME      the pictures of all shops and chains
 
 SHOP is the inventory's group id, which changes with a restore. CHAIN is a sequence

@@ -10,7 +10,7 @@ so a shop that was restored, or a group that started empty, is not compared.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -24,6 +24,9 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.listing import BucketReader
 
     RoundCounter = Callable[[Bucket, str], int]
+
+SECOND_SERVER: Final = b"second server"
+"""The record of a lost chain that a clone has written. Other records are empty."""
 
 
 class StartIndexes(msgspec.Struct, frozen=True):
@@ -111,6 +114,14 @@ def list_lost(bucket: Bucket, shop: str) -> list[str]:
     records = bucket.objects(layout.lost_folder(shop))
     paths = sorted(f"{shop}/{each.name.rpartition('/')[2]}" for each in records)
     return [path for path in paths if bucket.get(layout.contents_name(path))]
+
+
+def is_of_second_server(reader: BucketReader, chain: str) -> bool:
+    """Return whether a lost chain is known to be a clone's. This blocks."""
+    try:
+        return reader.read(layout.lost_name(chain)) == SECOND_SERVER
+    except UnreadableObject:
+        return False
 
 
 def list_other_copies(reader: BucketReader, shop: str) -> list[str]:

@@ -56,15 +56,16 @@ class ReplayedGroup:
 
     def __init__(self, cursor: Any, base: BackupReader, part: GroupPart) -> None:
         self.index = part.index
+        self.kind = part.kind
         self._part = part
         self._cursor = cursor
         self._machine = machine_for(part.kind)
-        self._tables = Tables(cursor)
+        self.tables = Tables(cursor)
         create(cursor, self._machine.kinds)
         digest.open_tables(cursor)
-        apply.migrate(self._tables, part.version)
+        apply.migrate(self.tables, part.version)
         self._flush()
-        base.load(part, self._tables)
+        base.load(part, self.tables)
 
     def apply(self, segment: Segment) -> None:
         """Apply log entries, and check the tables against the recorded digests."""
@@ -81,7 +82,7 @@ class ReplayedGroup:
                     " log."
                 )
             self.index += 1
-            apply.apply(self._tables, self.index, command, self._machine)
+            apply.apply(self.tables, self.index, command, self._machine)
             expected = segment.digests.get(self.index)
             if expected is not None and self.digest() != expected:
                 raise ToolError(
@@ -92,18 +93,18 @@ class ReplayedGroup:
                 self._flush()
 
     def digest(self) -> str:
-        self._tables.flush()
-        return digest.current_digest(self._cursor, self._tables)
+        self.tables.flush()
+        return digest.current_digest(self._cursor, self.tables)
 
     def count_orders(self) -> int:
-        if self._part.kind != "shard":
+        if self.kind != "shard":
             return 0
-        self._tables.flush()
+        self.tables.flush()
         return int(self._cursor.execute("SELECT COUNT(*) FROM orders").fetchone()[0])
 
     def write_to(self, writer: BackupWriter) -> None:
         """Write the group to a backup, which checks all rows against the digest."""
-        expected, kind = self.digest(), self._part.kind
+        expected, kind = self.digest(), self.kind
         for table in schema.machine_tables(self._cursor):
             rows: list[list[Any]] = []
             for chunk in table_scan.chunks(self._cursor, table):
@@ -113,11 +114,11 @@ class ReplayedGroup:
                     rows = []
             writer.write([(table, rows)], kind)
         named = group_of_addresses(self._part.name, kind, ())
-        writer.end(named, self.index, group.version(self._tables), expected)
+        writer.end(named, self.index, group.version(self.tables), expected)
 
     def _flush(self) -> None:
-        self._tables.flush()
-        self._tables.clear_cache()
+        self.tables.flush()
+        self.tables.clear_cache()
 
 
 @dataclass

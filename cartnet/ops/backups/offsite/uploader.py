@@ -27,13 +27,17 @@ from cartnet.ops.backups.offsite.log_reader import ChainBroken
 from cartnet.ops.backups.offsite.lost_chains import (
     choose_address,
     find_newest_end,
+    is_of_second_server,
     list_lost,
     read_end,
 )
 from cartnet.ops.backups.offsite.other_shops import find_warning
 from cartnet.ops.backups.offsite.progress import UploadProgress
 from cartnet.ops.backups.offsite.pruning import prune
-from cartnet.ops.backups.offsite.remedies import describe_open_shop
+from cartnet.ops.backups.offsite.remedies import (
+    describe_open_shop,
+    describe_second_server,
+)
 from cartnet.ops.errors import ToolError
 
 if TYPE_CHECKING:
@@ -293,7 +297,10 @@ class Uploader:
         if end is not None and end.is_lost(self._starts):
             # Check that there has been no election, whose leader may have written it.
             await self._source.shop_id()
-            await self._bucket.put(layout.lost_name(end.path), b"")
+            name = layout.lost_name(end.path)
+            # The start may have recorded the chain already, with the cause.
+            if await self._bucket.request(self._bucket.bucket.get, name) is None:
+                await self._bucket.put(name, b"")
         await self._check_lost_chains(shop)
 
     async def _compare_chains(self, previous: Chain, chain: Chain) -> None:
@@ -308,9 +315,12 @@ class Uploader:
         lost = await self._bucket.request(list_lost, self._bucket.bucket, shop)
         if not lost:
             self._lost_writes = None
-            return
-        address = await self._bucket.request(choose_address, self._reader, lost[-1])
-        self._lost_writes = describe_open_shop(self._configuration, address)
+        elif await self._bucket.request(is_of_second_server, self._reader, lost[-1]):
+            address = f"{self._bucket.bucket.url}/{lost[-1]}"
+            self._lost_writes = describe_second_server(self._configuration, address)
+        else:
+            address = await self._bucket.request(choose_address, self._reader, lost[-1])
+            self._lost_writes = describe_open_shop(self._configuration, address)
 
     # --- Rounds ----------------------------------------------------------------------
 

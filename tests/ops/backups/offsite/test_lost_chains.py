@@ -19,6 +19,7 @@ from cartnet.ops.backups.offsite.lost_chains import (
 )
 from cartnet.ops.backups.offsite.pruning import prune
 from tests.ops.backups.offsite.chains import DAY, OTHER_SHOP, SHOP, Chains
+from tests.ops.backups.offsite.slow_s3 import slow_s3
 
 
 @pytest.fixture
@@ -100,9 +101,29 @@ def test_deleted_chain_is_not_listed_as_lost(chains):
 
 @pytest.mark.standard
 def test_lookup_gives_up_on_a_bucket_that_hangs(monkeypatch):
-    monkeypatch.setattr(end_lookup, "START_WAIT_SECONDS_MAX", 1)
+    monkeypatch.setattr(end_lookup, "FIRST_ANSWER_SECONDS_MAX", 1)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         endpoint = f"http://127.0.0.1:{silent.getsockname()[1]}"
         settings = Offsite("s3://b", endpoint, "auto", "id", "secret", bytes(32))
 
+        assert end_lookup.look_up(settings, SHOP) is None
+
+
+@pytest.mark.standard
+def test_lookup_waits_for_a_bucket_that_answers_slowly(chains):
+    path = chains.add((100, 5), (101, 9))
+
+    with slow_s3(chains.bucket, 0.5) as settings:
+        assert end_lookup.look_up(settings, SHOP).newest == ChainEnd(
+            path, 101, {"a": 9}
+        )
+        assert end_lookup.look_up(settings, OTHER_SHOP) == "empty"
+
+
+@pytest.mark.standard
+def test_lookup_gives_up_on_a_bucket_that_stops_answering(chains, monkeypatch):
+    monkeypatch.setattr(end_lookup, "START_WAIT_SECONDS_MAX", 5)
+    chains.add((100, 5))
+
+    with slow_s3(chains.bucket, 0, answers=2) as settings:
         assert end_lookup.look_up(settings, SHOP) is None
