@@ -263,6 +263,7 @@ def test_a_late_payment_is_moved_to_the_copy(browsers, shop):
     shop.operator.call("confirm_payment", payment)
     number = sell(shop, "Late", "late@example.org", late["total"])["number"]
     page = open_order(browsers, shop, late)
+    browsers.allow_error("409")
     page.get_by_role("button", name="Move payment").click()
     modal = dialog(page, "Move the payment")
     for wrong, problem in (
@@ -297,6 +298,7 @@ def test_staff_decide_whether_a_reported_transfer_is_a_second_one(browsers, shop
     page = open_order(browsers, shop, late)
     notices = page.locator("#payment-notices")
     expect(notices).to_contain_text("Has the customer paid twice?")
+    browsers.allow_error("409")
     page.get_by_role("button", name="Move payment").click()
     press(dialog(page, "Move the payment").get_by_role("textbox"), "Enter")
     expect(region(page, "Refunds")).to_contain_text(f"Moved to order {copy['number']}")

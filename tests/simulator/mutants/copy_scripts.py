@@ -69,6 +69,7 @@ def kill_leader_before_move(run: ScriptedRun) -> None:
     payment, to move it elsewhere, and to give it to another successor.
     """
     open_market(run)
+    other = ask(run, "create_order", "other", **MARKET_SALE)
     staff, draft = run.workload.operator, enter_and_cancel(run, MARKET_SALE)
     call = staff.history.begin("operator", "create_order", draft, "k", "till")
     Deferred.fromCoroutine(staff.send_with_retries(call, once=True))
@@ -79,9 +80,9 @@ def kill_leader_before_move(run: ScriptedRun) -> None:
     original = ask(run, "get_order", order=draft["copied_from"])
     if original["payment"]["refund"] != "due":
         raise NotReached("a payment that has yet to move")
-    ask(run, "cancel_order", order=original["copies"][0]["id"])
+    ask(run, "cancel_order", order=original["copies"][0]["id"], returned=True)
     attempt(run, "confirm_refund", order=original["id"])
-    attempt(run, "move_payment", order=original["id"], to=999)
+    attempt(run, "move_payment", order=original["id"], to=other["number"])
     attempt(run, "create_order", **draft)
     run.cluster.start(dead)
 

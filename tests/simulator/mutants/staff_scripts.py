@@ -70,7 +70,7 @@ def reuse_welcome_code(run: ScriptedRun) -> None:
     run.cluster.run_until_complete(
         run.workload.operator.call("operator", "create_order", again, key="second")
     )
-    ask(run, "cancel_order", order=first["id"])
+    ask(run, "cancel_order", order=first["id"], returned=True)
     run.cluster.run_until_complete(
         run.workload.operator.call("operator", "create_order", again, key="third")
     )

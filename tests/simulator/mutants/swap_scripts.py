@@ -65,4 +65,4 @@ def cancel_after_exchange(run: ScriptedRun) -> None:
     units = [{"item": "A", "quantity": 1}]
     quote = ask(run, "quote_exchange", order=order, returned=units, lines=units)
     ask(run, "create_order", "exchange", **quote["arguments"], restock_returned=True)
-    ask(run, "cancel_order", order=order, restock=True)
+    ask(run, "cancel_order", order=order, restock=True, returned=True)
