@@ -22,12 +22,25 @@ Rate = Fraction | None
 PRIOR_PRICE_SECONDS: Final = 30 * 24 * 3600
 _GRACE_SECONDS: Final = 24 * 3600
 
-_VAT_AREA: Final = re.compile(
-    "(AT|BE|BG|CY|CZ|DK|EE|HR|HU|IE|LT|LU|LV|MC|MT|NL|PL|PT|RO|SE|SI|SK) "
-    "|DE (?!27498|78266)|ES (?!3[58]|5[12])|FI (?!22)|FR (?!97|98[46789])"
-    "|GR (?!63086)|IT (?!22061|23041)|GB BT"
+_VAT_AREA: Final = (
+    "AT|BE|BG|CY|CZ|DE|DK|EE|ES|FI|FR|GR|HR|HU|IE|IT|LT|LU|LV|MC|MT|NL|PL|PT|RO|SE|SI"
+    "|SK|GB BT"
 )
-"""Matches the start of a country and a postcode in the EU's VAT area."""
+"""Matches the start of a country and a postcode in the EU's VAT area or a territory."""
+
+_TERRITORIES: Final = {
+    "DE 27498": "Heligoland",
+    "DE 78266": "Büsingen",
+    "ES 3[58]": "Canary Islands",
+    "ES 51": "Ceuta",
+    "ES 52": "Melilla",
+    "FI 22": "Åland",
+    "FR (97|98[46789])": "Overseas France",
+    "GR 63086": "Mount Athos",
+    "IT 22061": "Campione d'Italia",
+    "IT 23041": "Livigno",
+}
+"""The names of the territories outside the VAT area, by such a pattern."""
 
 
 class TableRate(NamedTuple):
@@ -212,8 +225,8 @@ def price_order(
         ``shipping_method``, and the staff's ``shipping_price``, ``handed_over``,
         ``paid`` and ``staff_discount``. Each may be absent.
     :param code: a discount code that has neither expired nor run out.
-    :param has_home_rates: false before format version 15, when a place in the EU's VAT
-        area was not taxed unless it had rates.
+    :param has_home_rates: false before format version 15, which added the rules of the
+        EU's VAT area.
     """
     code = choice.get("staff_discount", code or {})
     values = [item["price"] * quantity for item, quantity in lines]
@@ -229,8 +242,9 @@ def price_order(
     if reasons := reasons | _missing_for_tax(settings, table, place):
         return reasons
     local = _LocalTax(settings, table, place)
-    if has_home_rates and not local.has_rates and not method.get("pickup"):
-        local = _home_tax(settings, table, place, bool(_shipped(lines))) or local
+    is_eu_shop = has_home_rates and settings["tax_rates"] and _is_in_vat_area(settings)
+    if is_eu_shop and not method.get("pickup"):
+        local = _eu_tax(settings, table, place, bool(_shipped(lines)))
     charges = [(goods[at], local.item_rate(item)) for at, (item, _) in enumerate(lines)]
     shipping = method.get("price", 0)
     if shipping:
@@ -403,6 +417,7 @@ class _LocalTax:
     """The tax rates of one place.
 
     :ivar name: the place's name in the tax table, if the table applies.
+    :ivar keeps_zero: whether a rate of 0 overrides an item's own rate.
     """
 
     def __init__(self, settings: Json, table: Sequence[TableRate], place: Json) -> None:
@@ -417,7 +432,7 @@ class _LocalTax:
         )
         self._settings = settings
         self._rates = regional or national
-        self.has_rates = bool(self._rates)
+        self.has_rates, self.keeps_zero = bool(self._rates), False
         self._rows = _look_up(table, place) if self._rates else {}
         self._rates |= {name: row.rate for name, row in self._rows.items()}
         named = self._rows.get("standard") or self._rows.get(
@@ -429,6 +444,8 @@ class _LocalTax:
         if not self._settings["tax_rates"]:
             return to_rate(item.get("tax") or self._settings["tax"])
         rate = self._rates.get(item.get("tax_class")) or self._rates.get("standard")
+        if self.keeps_zero and to_rate(rate) == 0:
+            return Fraction(0)
         return to_rate(rate and (item.get("tax") or rate))
 
     def shipping_rate(self, item: Json) -> Rate:
@@ -444,23 +461,48 @@ class _LocalTax:
         return self.item_rate(item)
 
 
-def _is_in_vat_area(place: Json) -> bool:
+def _matches(pattern: str, place: Json) -> bool:
     postcode = (place.get("postcode") or "").replace(" ", "")
-    return _VAT_AREA.match(f"{place.get('country')} {postcode}") is not None
+    return re.match(pattern, f"{place.get('country')} {postcode}") is not None
 
 
-def _home_tax(
+def _territory(place: Json) -> str | None:
+    return next((n for key, n in _TERRITORIES.items() if _matches(key, place)), None)
+
+
+def _is_in_vat_area(place: Json) -> bool:
+    return _matches(_VAT_AREA, place) and _territory(place) is None
+
+
+def _eu_tax(
     settings: Json, table: Sequence[TableRate], place: Json, has_goods: bool
-) -> _LocalTax | None:
-    """Return the tax of a place without rates, if it and the shop are in the EU."""
-    if not (_is_in_vat_area(settings) and _is_in_vat_area(place)):
-        return None
+) -> _LocalTax:
+    """Return the tax of a place, for a shop in the EU's VAT area."""
+    local = _LocalTax(settings, table, place)
+    if territory := _territory(place):
+        key = place["country"], place.get("region") or ""
+        saved = settings["tax_rates"]
+        own = [e["rate"] for e in saved if (e["country"], e.get("region")) == key]
+        rows = [row for row in table if row.region or row.postcode != "*"]
+        own += [row.rate for row in _look_up(rows, place).values()]
+        if not any(map(Fraction, own)):
+            local = _LocalTax(settings, table, {})
+        local.name = territory
+        return local
+    if not _is_in_vat_area(place):
+        return local
+    if local.has_rates:
+        local.keeps_zero = place["country"] != settings["country"]
+        return local
     if place["country"] == "GB" and not has_goods:
-        return None
+        return local
     france = _LocalTax(settings, table, {"country": "FR"})
     if place["country"] == "MC" and france.has_rates:
         return france
-    return _LocalTax(settings, table, settings)
+    home = _LocalTax(settings, table, settings)
+    if place["country"] == "GB" and home.has_rates:
+        home.name = "Northern Ireland"
+    return home
 
 
 def _look_up(table: Sequence[TableRate], place: Json) -> dict[str, TableRate]:

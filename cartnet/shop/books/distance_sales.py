@@ -55,7 +55,9 @@ def _sum_by_country(settings: Settings, rows: Iterable[TaxReportRow]) -> Counter
     """Return the net sales to each other state of the VAT area, in cents."""
     sums: Counter[str] = Counter()
     for row in rows:
-        state, is_taxed = _state_of(row.country), row.rate is not None
+        state = _state_of(row.country)
+        # A territory outside the area does not count, even if it has a rate of its own.
+        is_taxed = row.rate is not None and row.tax_place == vat_area.NORTHERN_IRELAND
         if (
             row.currency == "EUR"
             and state != _state_of(settings.country)

@@ -23,7 +23,12 @@ from cartnet.shop.pricing import pickup_rates, vat_area
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import Prices, quote
 from cartnet.shop.pricing.results import Breakdown, Quote, QuotedLine
-from cartnet.shop.pricing.tax import LocalRates, find_fallback, home_of
+from cartnet.shop.pricing.tax import (
+    LocalRates,
+    find_fallback,
+    follows_vat_area,
+    home_of,
+)
 from cartnet.shop.settings.model import Settings, depends_on_region
 from cartnet.shop.tax_table import lookup as tax_table
 
@@ -97,13 +102,18 @@ def at_order_prices(
 
 
 def locate_for_vat(
-    tables: Tables, country: str | None, postcode: str | None
+    tables: Tables, country: str | None, postcode: str | None, region: str | None = None
 ) -> VatPlace | None:
     """Return an address's position in the VAT area, once every process would use it."""
     place = vat_area.locate(country, postcode)
-    if place and versions.HOME_VAT_RATES.is_available(group.writers_version(tables)):
-        return place
-    return None
+    if not (
+        place and versions.HOME_VAT_RATES.is_available(group.writers_version(tables))
+    ):
+        return None
+    if place.is_excluded and country and postcode:
+        has_rate = tax_table.has_local_rate(tables, country, region, postcode)
+        return replace(place, has_table_rate=has_rate)
+    return place
 
 
 def price_order(
@@ -205,7 +215,7 @@ def quote_cart(
             raise ApiError("not_found", message, {"item": item_id})
     lines = at_order_prices(tables, now, lines, choice)
     place = tax_table.look_up(tables, choice.country, choice.region, postcode)
-    vat_place = locate_for_vat(tables, choice.country, postcode)
+    vat_place = locate_for_vat(tables, choice.country, postcode, choice.region)
     prices = _price(tables, now, lines, settings, choice, place, vat_place)
     if isinstance(prices, Declined):
         if prices.reason == "code_not_applicable":
@@ -287,15 +297,14 @@ def _needed_field(
     if postcode is not None or prices.shipping.is_pickup:
         return None
     rates = prices.rates
-    if rates.is_listed:
-        table = tax_table.current(tables)
-        matters = table is not None and table.has_country(rates.country)
-    else:
-        matters = (
-            vat_place is not None
-            and rates.country in vat_area.TERRITORIES
-            and find_fallback(settings, rates.country, rates.region) is not None
-        )
+    matters = False
+    if vat_place is not None and rates.country in vat_area.TERRITORIES:
+        if rates.is_listed:  # A rate for the United Kingdom applies in all of it.
+            matters = vat_place.is_inside and follows_vat_area(settings)
+        else:
+            matters = find_fallback(settings, rates.country, rates.region) is not None
+    if rates.is_listed and (table := tax_table.current(tables)) is not None:
+        matters = matters or table.has_country(rates.country)
     return "address.postcode" if matters else None
 
 

@@ -26,7 +26,14 @@ from cartnet.shop.pricing.shipping import (
     with_staff_choice,
 )
 from cartnet.shop.pricing.shipping_rules import ShippedItem
-from cartnet.shop.pricing.tax import LocalRates, apply_tax, find_fallback, home_of
+from cartnet.shop.pricing.tax import (
+    LocalRates,
+    apply_tax,
+    find_fallback,
+    follows_vat_area,
+    has_regional_rate,
+    home_of,
+)
 from cartnet.shop.pricing.vat_area import NORTHERN_IRELAND
 from cartnet.shop.settings.model import depends_on_region
 
@@ -102,7 +109,7 @@ def quote(
     :param place: The tax table's rates for the customer's address.
     :param home: The tax table's rates for the shop's own address, for a pickup.
     :param vat_place: The position of the customer's address in the EU's VAT area. It is
-        None before format version 15, when a place without rates is never taxed.
+        None before format version 15, when only a place's own rates apply.
     :param fallback: The tax table's rates for the address of ``find_fallback``.
     """
     amounts = [item.price * quantity for item, quantity in lines]
@@ -127,8 +134,8 @@ def quote(
         rates, missing = LocalRates(settings, *home_of(settings), home), None
     else:
         rates, missing = _customer_rates(settings, choice, place)
-        if vat_place is not None:
-            rates = _with_fallback(
+        if vat_place is not None and follows_vat_area(settings):
+            rates = _by_vat_rules(
                 rates, settings, vat_place, fallback, has_goods=bool(shipped)
             )
     charges = [
@@ -217,7 +224,7 @@ def _customer_rates(
     return LocalRates(settings, country, region, place), missing
 
 
-def _with_fallback(
+def _by_vat_rules(
     own: LocalRates,
     settings: Settings,
     place: VatPlace,
@@ -225,13 +232,23 @@ def _with_fallback(
     *,
     has_goods: bool,
 ) -> LocalRates:
-    """Give a place in the VAT area the rates that apply if it has none of its own."""
+    """Return a place's rates for a shop in the EU's VAT area.
+
+    A territory outside the area does not get its country's rates. A place inside the
+    area that has no rates gets those of :func:`find_fallback`.
+    """
+    if place.is_excluded:
+        is_taxed = has_regional_rate(settings, own.country, own.region)
+        rates = own if is_taxed or place.has_table_rate else own.for_export()
+        rates.tax_place = place.territory
+        return rates
+    if not place.is_inside:
+        return own
+    own.keeps_zero_rates = own.country != settings.country
     fallback = find_fallback(settings, own.country, own.region)
     if fallback is None or (place.territory == NORTHERN_IRELAND and not has_goods):
         return own
-    rates = own
-    if place.is_inside:
-        rates = LocalRates(settings, fallback.country, fallback.region, table_rates)
+    rates = LocalRates(settings, fallback.country, fallback.region, table_rates)
     rates = rates.for_place(own.country, own.region)
     rates.tax_place = place.territory or rates.tax_place
     return rates

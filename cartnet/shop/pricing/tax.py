@@ -36,6 +36,7 @@ class LocalRates:
     :ivar is_listed: Whether the setting ``tax_rates`` has rates for the place itself.
     :ivar tax_place: The place's name in the tax table, if the table applies, or the
         name of a territory whose postcode has decided about the tax.
+    :ivar keeps_zero_rates: Whether a class's rate of 0 overrides an item's own rate.
     """
 
     def __init__(
@@ -54,6 +55,7 @@ class LocalRates:
             self._by_class = {STANDARD_CLASS: settings.tax}
         self.is_listed = bool(settings.tax_rates and self._by_class)
         self.tax_place: str | None = None
+        self.keeps_zero_rates = False
         self._taxes_shipping: dict[str | None, bool] = {}
         if place is not None and self.is_listed:
             self.tax_place = place.name
@@ -67,12 +69,20 @@ class LocalRates:
         rates.country, rates.region, rates.is_listed = country, region, False
         return rates
 
+    def for_export(self) -> LocalRates:
+        """Return a copy for the same place, in which nothing is taxed."""
+        rates = copy(self)
+        rates._by_class = {}
+        return rates
+
     def of_item(self, tax_class: str | None, own_rate: str | None) -> str | None:
         """Return an item's tax rate in this place.
 
         An item's own rate overrides the rate of its tax class. But if the shop has tax
         rates only for other places, the item is not taxed here at all.
         """
+        if self.keeps_zero_rates and self._of_class(tax_class) == "0":
+            return "0"
         if own_rate is not None and (self._by_class or not self._settings.tax_rates):
             return normalise_percent(own_rate)
         return self._of_class(tax_class)
@@ -124,6 +134,22 @@ def saved_rates(
     return {each.tax_class: each.rate for each in rates}
 
 
+def has_regional_rate(
+    settings: Settings, country: str | None, region: str | None
+) -> bool:
+    """Return whether the setting ``tax_rates`` gives a region itself a rate above 0."""
+    return region is not None and any(
+        (each.country, each.region) == (country, region) and parse_percent(each.rate)
+        for each in settings.tax_rates
+    )
+
+
+def follows_vat_area(settings: Settings) -> bool:
+    """Return whether a shop is in the EU's VAT area, and has tax rates by place."""
+    is_inside = vat_area.contains(settings.country, settings.postcode)
+    return is_inside and bool(settings.tax_rates)
+
+
 class Fallback(NamedTuple):
     """The address whose rates apply in a place that has none."""
 
@@ -140,9 +166,7 @@ def find_fallback(
     Monaco gets those of France. Otherwise, a shop in the area charges its own rates
     (Directive 2006/112/EC, Article 59c).
     """
-    if not settings.tax_rates or saved_rates(settings, country, region):
-        return None
-    if not vat_area.contains(settings.country, settings.postcode):
+    if not follows_vat_area(settings) or saved_rates(settings, country, region):
         return None
     state = vat_area.TAXED_AS.get(country or "")
     if state is not None and saved_rates(settings, state, None):

@@ -42,10 +42,18 @@ class VatPlace(msgspec.Struct, frozen=True, omit_defaults=True):
     """The position of an address relative to the VAT area, without its postcode.
 
     :ivar territory: Its name in ``TERRITORIES``, if it has one.
+    :ivar has_table_rate: Whether it is in a territory outside the area, and the tax
+        table has a rate above 0 for its region or postcode.
     """
 
     is_inside: bool
     territory: str | None = None
+    has_table_rate: bool = False
+
+    @property
+    def is_excluded(self) -> bool:
+        """Whether the address is in a member state, but outside the area."""
+        return self.territory is not None and not self.is_inside
 
 
 def locate(country: str | None, postcode: str | None) -> VatPlace | None:
@@ -75,8 +83,8 @@ def contains_sale(
 ) -> bool:
     """Return whether an invoice's place is in the area.
 
-    :param is_taxed: Whether the sale has a tax rate. A territory outside the area then
-        has its name from the tax table, and was taxed like its country.
+    :param is_taxed: Whether the sale has a tax rate. A sale to a territory outside the
+        area was then no tax-free export.
     """
     if tax_place in TERRITORIES.get(country or "", {}).values():
         return is_taxed

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base.arithmetic import parse_percent
 from cartnet.replication.objects import group
 from cartnet.shop.machines import old_rules
 from cartnet.shop.settings import rules as settings
@@ -60,20 +61,42 @@ def look_up(
         return None
     if country is None or postcode is None or not table.has_country(country):
         return PlaceRates(table.batch)
-    keys = [  # The most specific comes first.
-        place_key(table.batch, country, area, pattern)
-        for pattern in matching_patterns(_normalise_postcode(country, postcode))
-        for area in dict.fromkeys([region, None])
-    ]
-    tables.load(TaxPlaceRow, keys)
-    best: dict[str, StoredRate] = {}
-    for key in reversed(keys):
-        best |= _add_shop_classes(tables, stored_rates(tables, key))
+    best = _best_rates(tables, _matching_keys(table, country, region, postcode))
     if not best:
         return PlaceRates(table.batch)
     rates = [PlaceRate(c, best[c].rate, best[c].taxes_shipping) for c in sorted(best)]
     named = best.get(STANDARD_CLASS) or best[min(best)]
     return PlaceRates(table.batch, named.name, tuple(rates))
+
+
+def has_local_rate(
+    tables: Tables, country: str, region: str | None, postcode: str
+) -> bool:
+    """Return whether an address's region or postcode has a rate above 0."""
+    if (table := current(tables)) is None:
+        return False
+    *local, _national = _matching_keys(table, country, region, postcode)
+    return any(parse_percent(each.rate) for each in _best_rates(tables, local).values())
+
+
+def _matching_keys(
+    table: TaxTableRow, country: str, region: str | None, postcode: str
+) -> list[str]:
+    """Return the keys for an address, from the most specific to the whole country's."""
+    return [
+        place_key(table.batch, country, area, pattern)
+        for pattern in matching_patterns(_normalise_postcode(country, postcode))
+        for area in dict.fromkeys([region, None])
+    ]
+
+
+def _best_rates(tables: Tables, keys: list[str]) -> dict[str, StoredRate]:
+    """Return each class's rate from the first key that has one."""
+    tables.load(TaxPlaceRow, keys)
+    best: dict[str, StoredRate] = {}
+    for key in reversed(keys):
+        best |= _add_shop_classes(tables, stored_rates(tables, key))
+    return best
 
 
 def stored_rates(tables: Tables, key: str) -> dict[str, StoredRate]:

@@ -63,6 +63,14 @@ def test_only_net_sales_to_other_countries_of_the_vat_area_count(shop):
     assert sums(shop) == ({2022: 0, 2023: 1_000_000}, False)
 
 
+@pytest.mark.parametrize("region", [None, "TF"])
+def test_a_territory_never_counts_although_it_or_its_country_has_a_rate(shop, region):
+    spain = {"country": "ES", "region": region, "rate": "21"}
+    shop.change_settings(tax_rates=[*HOME, spain])
+    sell(shop, TENERIFE, 2_000_000)
+    assert sums(shop) == ({2022: 0, 2023: 0}, False)
+
+
 def test_last_year_counts_too(shop):
     sell(shop, PARIS, 1_000_001)
     shop.skip(60 * 24 * 3600)

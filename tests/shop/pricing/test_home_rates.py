@@ -19,6 +19,8 @@ from tests.shop.pricing.places import BELFAST, HOME, LONDON, MONACO, PARIS, TENE
 ON_HELIGOLAND = {"street": "Weg 1", "postcode": "27498", "city": "Helgoland"}
 ON_HELIGOLAND["address"] = "Weg 1\n27498 Helgoland"
 UNITS = {"mug": 1, "book": 1}
+HELIGOLAND = {**ADDRESS, "postcode": "27498"}
+SPAIN = {"country": "ES", "rate": "21"}
 
 
 @pytest.fixture
@@ -51,6 +53,7 @@ def assert_modelled(shop, address, table, order):
     model = price_order(lines, settings, address, table=table, has_home_rates=is_new)
     taxes = {Fraction(t["rate"]): (t["net"], t["tax"]) for t in order.get("taxes", ())}
     assert (order["total"], taxes) == (model.total, model.taxes)
+    assert order.get("tax_place") == model.tax_place
 
 
 def rates(order):
@@ -72,11 +75,51 @@ def test_a_parcel_to_france_is_taxed_like_one_at_home(shop, is_gross, total):
     assert categories(invoice) == {"S"}
 
 
-def test_a_parcel_to_the_canaries_is_an_export(shop):
-    order = sell(shop, TENERIFE)
-    assert (rates(order), order["tax_place"]) == ([], "Canary Islands")
+@pytest.mark.parametrize(
+    ("changes", "address"),
+    [
+        ({}, TENERIFE),
+        ({}, HELIGOLAND),
+        ({"tax_rates": [*HOME, SPAIN]}, TENERIFE),
+        ({"tax_rates": [SPAIN], "country": "ES"}, TENERIFE),
+        ({"tax_rates": [SPAIN, {**SPAIN, "region": "TF", "rate": "0"}]}, TENERIFE),
+    ],
+)
+def test_a_parcel_to_a_territory_is_an_export(shop, changes, address):
+    shop.change_settings(prices_include_tax=False, **changes)
+    shop.staff("change_item", item="mug", tax="19")
+    order = sell(shop, address)
+    name = "Canary Islands" if address is TENERIFE else "Heligoland"
+    assert (rates(order), order["tax_place"], order["total"]) == ([], name, 3329)
     (invoice,) = shop.documents(order)
     assert (invoice["untaxed_note"], categories(invoice)) == ("Tax-free export", {"G"})
+
+
+@pytest.mark.parametrize(
+    ("row", "expected"),
+    [
+        ({"rate": "7"}, []),
+        ({"postcodes": ["38*"], "rate": "0"}, []),
+        ({"postcodes": ["38*"], "rate": "21"}, ["21"]),
+        ({"region": "TF", "rate": "7"}, ["7"]),
+    ],
+)
+def test_the_tax_table_taxes_a_territory_only_by_its_own_row(shop, row, expected):
+    shop.change_settings(tax_rates=[*HOME, SPAIN], prices_include_tax=False)
+    shop.staff("stage_tax_rates", batch="a", rates=[{"country": "ES", **row}])
+    shop.staff("switch_tax_table", batch="a", rows=1)
+    (postcode,) = row.get("postcodes", "*")
+    table = [TableRate("ES", row.get("region"), postcode, row["rate"])]
+    assert rates(sell(shop, TENERIFE, table)) == expected
+
+
+def test_0_percent_for_another_country_overrides_a_products_own_rate(shop):
+    shop.change_settings(tax_rates=[*HOME, {"country": "FR", "rate": "0"}])
+    shop.staff("change_item", item="mug", tax="16")
+    assert (rates(sell(shop, PARIS)), rates(sell(shop, ADDRESS))) == (
+        ["0"],
+        ["16", "7"],
+    )
 
 
 @pytest.mark.parametrize(
@@ -91,6 +134,9 @@ def test_a_parcel_to_the_canaries_is_an_export(shop):
         ({"tax_rates": GERMANY["tax_rates"]}, MONACO, ["20"]),
         ({}, BELFAST, ["19", "7"]),
         ({}, LONDON, []),
+        ({"tax_rates": [{**SPAIN, "region": "TF", "rate": "7"}]}, TENERIFE, ["7"]),
+        ({"tax_rates": [SPAIN], "country": "CH"}, TENERIFE, ["21"]),
+        ({"tax_rates": [*HOME, {"country": "GB", "rate": "20"}]}, LONDON, ["20"]),
     ],
 )
 def test_which_rates_apply(shop, changes, address, expected):
@@ -128,7 +174,7 @@ def test_a_quote_needs_a_postcode_only_where_it_can_matter(shop):
         shop.ask("quote", shop.ada, address={"country": country})["needs"]
         for country in ("DE", "AT", "ES", "GB", "CH")
     ]
-    assert needs == [None, None, "address.postcode", "address.postcode", None]
+    assert needs == ["address.postcode", None, *2 * ["address.postcode"], None]
 
 
 def test_staff_orders_get_the_home_rates(shop):
@@ -158,7 +204,10 @@ def test_swaps_and_additions_are_taxed_like_their_order(shop, address, expected)
 
 @pytest.mark.parametrize("shop", [versions.V14], indirect=True)
 def test_the_old_rule_holds_until_the_upgrade_ends(shop):
-    assert rates(sell(shop, PARIS)) == []
+    assert (rates(sell(shop, PARIS)), rates(sell(shop, HELIGOLAND))) == (
+        [],
+        ["19", "7"],
+    )
     shop.ask("add_to_cart", shop.ada, item="mug", quantity=1)
     assert shop.ask("quote", shop.ada, address={"country": "ES"})["needs"] is None
 
