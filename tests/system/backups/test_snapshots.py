@@ -394,6 +394,21 @@ def test_shop_with_a_sale_that_its_clone_lacks_opens(shop, pays):
         assert not (cluster.folder / "db" / REFUSAL_FILE).exists()
 
 
+def test_three_hosts_with_a_sale_that_their_clone_lacks_open_at_a_restart(shop):
+    with shop(THREE_REPLICAS) as cluster:
+        cluster.warnings.append(r"warning  The shop's data is older .+\n")
+        order = run_beside_a_clone(cluster, lambda staff, _: staff.buy())
+        start_hosts_from(cluster, "db")
+        for number in range(3):
+            cluster.wait_for_output(f"host{number}", "restart cartnet on all hosts")
+        cluster.kill(*cluster.processes)
+
+        for number in range(3):
+            start_host(cluster, number, "--data", f"data{number}")
+
+        assert stored_orders(cluster, [(order["id"],)])
+
+
 def test_writes_other_than_sales_do_not_make_a_second_server(shop):
     with shop() as cluster:
         run_beside_a_clone(cluster, lambda staff, _: staff.staff("create_guest"))
