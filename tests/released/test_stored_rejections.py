@@ -43,7 +43,7 @@ NEWER_CALLS = {
     "product_reviews/rules.py": 2,
     "redirects/rules.py": 2,
     "refunds/moves.py": 1,
-    "refunds/rules.py": 10,
+    "refunds/rules.py": 11,
     "refunds/shipping_hold.py": 1,
     "sales/rules.py": 6,
     "settings/rules.py": 1,

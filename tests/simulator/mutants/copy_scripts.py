@@ -69,8 +69,8 @@ def kill_leader_before_move(run: ScriptedRun) -> None:
     payment, to move it elsewhere, and to give it to another successor.
     """
     open_market(run)
-    other = ask(run, "create_order", "other", **MARKET_SALE)
     staff, draft = run.workload.operator, enter_and_cancel(run, MARKET_SALE)
+    other = ask(run, "create_order", "other", **MARKET_SALE)
     call = staff.history.begin("operator", "create_order", draft, "k", "till")
     Deferred.fromCoroutine(staff.send_with_retries(call, once=True))
     dead = kill_leader_after(run, "finish_checkout")
