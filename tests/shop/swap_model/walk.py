@@ -205,7 +205,9 @@ class Walk:
             return None
         restock = self._random.random() < 0.8
         self.model.cancel(order, restock=restock)
-        await self._staff("cancel_order", order=self._ids[order], restock=restock)
+        await self._staff(
+            "cancel_order", order=self._ids[order], restock=restock, returned=True
+        )
         return [order]
 
     async def _receive_goods(self):
