@@ -20,6 +20,35 @@ from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 
 
+def test_revocation_in_the_buckets_later_entries_is_carried_over(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    with temporary_cluster(tmp_path / "old", ONE_SERVER, extra=extra) as old:
+        old.start_all()
+        wait_for_chains(old)
+        with operator(old) as boss:
+            for name in ("erp", "crm"):
+                boss.call("create_token", {"name": name, "rights": ["orders"]})
+            assert old.tool("backup", "../shop.backup").returncode == 0
+        old.stop()  # This uploads the tokens.
+        second = math.ceil(time.time())
+        old.start_all()
+        with operator(old) as boss:
+            eventually(lambda: time.time() > second + 1, "the second after that")
+            boss.call("remove_token", {"name": "erp"})
+        wait_for_chains(old, 2)
+        old.stop()
+    until = f"--until={datetime.fromtimestamp(second, UTC).isoformat()}"
+
+    with temporary_cluster(tmp_path / "new", ONE_SERVER, extra=extra) as new:
+        from_file = new.tool("restore", "--data=file", "../shop.backup")
+        assert "\n  revoked token erp\n" in from_file.stdout, from_file
+        assert "\n  revoked token erp\n" in restore(new, until, address)
+        with operator(new) as boss:
+            tokens = boss.call("list_tokens")["tokens"]
+
+    assert [token["name"] for token in tokens] == ["crm"]
+
+
 def test_repeated_restores_list_the_orders_of_every_attempt(tmp_path):
     address, extra = folder_settings(tmp_path)
     orders = []

@@ -56,7 +56,7 @@ def first_backup(*servers: Server) -> Path:
 def test_the_printed_commands(tmp_path: Path) -> None:
     """Without --start, they open the shop. Root can restore its local backup."""
     (start,) = blocks("Opening the shop")
-    move_aside, _, restore = blocks("Restoring on the same server")
+    _, restore = blocks("Restoring on the same server")
     with internet_of(tmp_path, 1) as internet:
         server = internet.server()
         output = server.run(start.replace(" --start", ""))
@@ -70,7 +70,7 @@ def test_the_printed_commands(tmp_path: Path) -> None:
         assert "Caddy" in server.run("curl -fsS http://10.0.0.1/")
 
         name = first_backup(server).name
-        server.run(move_aside)
+        server.run("systemctl stop cartnet")
         server.run("rm /var/log/cartnet/*")
         server.run(re.sub(r"cartnet-[\d-]+\.backup", name, restore))
         assert server.run("find /var/{lib,log}/cartnet ! -user cartnet") == ""
