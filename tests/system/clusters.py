@@ -72,7 +72,7 @@ STALE_PIDFILE = r"Removing stale pidfile .*\n"
 """The message that twistd prints and logs when it starts after a crash."""
 
 FORBIDDEN_LOG_LINE = re.compile(
-    rf"(?m)^(?:.*(?:Traceback|Unhandled).*|\S+ critical (?!cartnet {STALE_PIDFILE}).*)$"
+    r"(?m)^(?:.*(?:Traceback|Unhandled).*|\S+ critical .*)$"
 )
 """Matches lines that no log may contain, even after bad input or a crash."""
 

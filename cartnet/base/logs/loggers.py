@@ -59,6 +59,9 @@ _NOISE: Final = frozenset(
 unreachable peer would flood the log.
 """
 
+_STALE_PID_FILE: Final = "Removing stale pidfile "
+"""The start of a routine message after a crash, which twistd logs as critical."""
+
 
 def escape(text: str) -> str:
     """Escape backslashes and unprintable characters as in a Python literal."""
@@ -76,6 +79,8 @@ def format_line(event: LogEvent, replica: str, term: int | None) -> str:
     """Format an event and its traceback, if any, with a trailing line feed."""
     level = event.get("log_level") or LogLevel.info
     message = formatEvent(event)
+    if message.startswith(_STALE_PID_FILE):
+        level = LogLevel.info
     if len(message) > LOG_MESSAGE_CHARACTERS_MAX:
         rest = len(message) - LOG_MESSAGE_CHARACTERS_MAX
         message = f"{message[:LOG_MESSAGE_CHARACTERS_MAX]}... ({rest} more)"

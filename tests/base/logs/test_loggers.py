@@ -19,6 +19,7 @@ from twisted.logger import (
     LogPublisher,
     globalLogPublisher,
 )
+from twisted.python import log
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -56,6 +57,16 @@ class FormatTests(SynchronousTestCase):
         line = format_line(event("serving"), "cartnet", None)
 
         self.assertEqual(line, "2025-11-22T14:13:07.250Z info     cartnet serving\n")
+
+    def test_stale_pid_file_is_routine(self) -> None:
+        events: list[LogEvent] = []
+        legacy = log.LogPublisher(publishPublisher=events.append)
+        for message in ("Removing stale pidfile twistd.pid", "Out of memory"):
+            legacy.msg(message, isError=True)
+
+        levels = [format_line(each, "cartnet", None).split()[1] for each in events]
+
+        self.assertEqual(levels, ["info", "critical"])
 
     def test_control_characters_are_escaped(self) -> None:
         line = format_line(event("{x}", x="a\nb\r\x1b[2J\x9b\u202e\u2028\\n"), "r", 1)
