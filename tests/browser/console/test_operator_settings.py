@@ -135,6 +135,38 @@ def test_eu_countries_without_a_rate_get_the_home_rates(browsers, shop):
     expect(tax.get_by_role("group", name="France")).to_be_visible()
 
 
+def test_eu_countries_are_missing_above_the_threshold(browsers, shop):
+    parcel = PARCEL | {"countries": ["DE", "FR"]}
+    rates = [{"country": "DE", "rate": "19"}]
+    change(shop, country="DE", tax_rates=rates, shipping_methods=[parcel])
+    page = open_page(browsers, shop, "settings?show=payment")
+    sales = {"threshold": 1_000_000, "years": [], "exceeded": True, "missing_rates": []}
+    page.route("**/distance-sales", lambda route: route.fulfill(json=sales))
+    open_settings(page, "tax")
+    tax = section(page, "Tax")
+    expect(tax).to_contain_text("your own rates no longer suffice")
+
+    click(tax, "Add the missing rates")
+
+    expect(tax.get_by_role("group", name="France")).to_be_visible()
+
+
+def test_an_open_shop_loses_its_last_payment_method_only_by_choice(browsers, shop):
+    change(shop, payment_methods=[{"id": "on_delivery"}])
+    page = open_page(browsers, shop, "settings?show=payment")
+    page.get_by_role("switch", name="Payment on delivery").uncheck()
+
+    click(page, "Save")
+
+    unpaid = field(page, "Take orders without payment")
+    expect_error(unpaid, "or tick this box")
+    assert saved(shop)["payment_methods"]
+    unpaid.check()
+    save(page)
+    assert saved(shop)["payment_methods"] == []
+    expect(unpaid).to_be_hidden()
+
+
 def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     """An owner follows the setup guide, and ships to three countries at two rates."""
     page = open_page(browsers, shop, "")
@@ -153,8 +185,10 @@ def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     save(page)
     open_settings(page, "tax")
     tax = section(page, "Tax")
-    expect(tax).to_contain_text("No tax rate for Germany, Austria and France")
+    expect(tax.get_by_text("No tax rate for Germany", exact=True)).to_be_visible()
     click(tax, "Add the missing rates")
+    expect(tax.locator(".tax-row")).to_have_count(1)
+    click(tax, "Add each EU country's rates")
     rates = {"Germany": ("19", "7"), "Austria": ("20", "10"), "France": ("20", "5,5")}
     for country, (standard, reduced) in rates.items():
         place = tax.get_by_role("group", name=country)

@@ -84,11 +84,19 @@ export function paymentSection({ draft, shop }) {
   stripeToggle.element.after(keysNote, keysLines);
   const hintIds = stripeToggle.input.getAttribute("aria-describedby");
   const note = h("p", { class: "notice" }, "Without a method, orders are placed without payment.");
+  const unpaid = new CheckboxField("unpaid", "Take orders without payment", {
+    hint: "The checkout asks for no payment, and you arrange it with each customer yourself.",
+  });
+  methods.isConfirmed = () => {
+    const isConfirmed = unpaid.element.hidden || unpaid.value;
+    unpaid.showError(isConfirmed ? null : "Turn on a payment method, or tick this box.");
+    return isConfirmed;
+  };
   const gaps = h("p", { class: "notice warn wrap-anywhere" });
   return {
     description: "Customers choose from the methods that you turn on.",
     fields: [methods, stripeMethods, iban, holder, url, text, minutes],
-    content: [note, methods.element, gaps, fieldRow(minutes)],
+    content: [note, unpaid.element, methods.element, gaps, fieldRow(minutes)],
     update(saved) {
       const { stripe, outside } = methods.rows;
       const lacksKeys = shop.info?.stripe === false;
@@ -113,6 +121,10 @@ export function paymentSection({ draft, shop }) {
       iban.element.hidden = holder.element.hidden = !methods.rows.bank_transfer.toggle.value;
       minutes.element.hidden = !stripe.toggle.value && !outside.toggle.value;
       note.hidden = methods.value.length > 0;
+      // A closed shop gets this question when it opens.
+      const isPaid = saved.payment_methods.length > 0 || saved.payment === "outside";
+      unpaid.element.hidden = note.hidden || !isPaid || saved.closed;
+      if (unpaid.element.hidden) unpaid.showValue(false);
     },
     alsoSaves: ["payment"],
     complete(changes, saved) {
@@ -184,6 +196,7 @@ class ShippingLimitField extends ChipsField {
 /** The setting `payment_methods`, with a switch and further fields for each method. */
 class PaymentMethods {
   name = "payment_methods";
+  isConfirmed = () => true; // Whether the methods may be saved, even if there is none.
   #order = []; // The saved methods come first, because the first method is the default.
 
   constructor(draft) {
@@ -204,7 +217,7 @@ class PaymentMethods {
   }
 
   read() {
-    return areValid(this.#offered) ? this.value : null;
+    return areValid(this.#offered) && this.isConfirmed() ? this.value : null;
   }
 
   /** Return whether a customer can order with a shipping method. */

@@ -8,6 +8,7 @@ import {
   VAT_TERRITORIES,
 } from "../../../generated/constants.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
+import { loadDistanceSales } from "../books/distance_sales.js";
 import { USUAL_TAX_CLASSES } from "../items/item_fields.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import {
@@ -46,7 +47,7 @@ export function pricesField() {
   ]);
 }
 
-export function taxSection({ countries, draft }) {
+export function taxSection({ countries, draft, account }) {
   const included = pricesField();
   const shipping = new SelectField("shipping_tax", "Tax on shipping", []);
   const placeIn = (country) => ({
@@ -68,22 +69,33 @@ export function taxSection({ countries, draft }) {
       "Local rates for the places above. Their file may also exempt shipping.",
     ),
   );
-  const showUnlisted = (codes) => {
-    const hasHomeRates =
-      isInVatArea(draft) && rates.value.some(({ country }) => country === draft.country);
-    const atHome = codes.filter((code) => hasHomeRates && VAT_COUNTRIES.includes(code));
-    const untaxed = withUnion(
-      codes.filter((code) => !atHome.includes(code)),
-      servedCountries(draft),
+  let isExceeded = false; // Whether the sales to other EU countries need those countries' rates.
+  const isUnlisted = (code) => !rates.value.some(({ country }) => country === code);
+  const showUnlisted = () => {
+    const hasFlatRate = !flat.element.hidden && flat.value !== undefined;
+    const served = hasFlatRate ? [] : servedCountries(draft);
+    const { country: home } = draft;
+    const isInside = isInVatArea(draft);
+    const inArea = served.filter(
+      (code) => isInside && VAT_COUNTRIES.includes(code) && isUnlisted(code) && code !== home,
     );
-    const shown = JSON.stringify([untaxed, atHome, hasHomeRates]);
+    const atHome = isExceeded ? [] : inArea;
+    // The shop's own rates are missing if other countries need them, even without sales at home.
+    const missing = [...new Set(atHome.length > 0 ? [home, ...served] : served)].filter(
+      (code) => isUnlisted(code) && !atHome.includes(code),
+    );
+    const untaxed = isInside ? missing : withUnion(missing, served);
+    const hasHomeRates = isInside && !isUnlisted(home);
+    const needsOwnRates = isExceeded && inArea.length > 0;
+    const shown = JSON.stringify([untaxed, atHome, hasHomeRates, isExceeded]);
     if (warning.dataset.shown === shown) return;
     warning.dataset.shown = shown;
     const add = (named) => rates.addMissing(named.map(placeIn));
     setChildren(
       warning,
-      untaxed.length > 0 && untaxedNotice(untaxed, countries, draft.country, hasHomeRates, add),
-      hasHomeRates && homeRatesHint(atHome, add),
+      untaxed.length > 0 &&
+        untaxedNotice(untaxed, countries, { home, hasHomeRates, needsOwnRates }, add),
+      hasHomeRates && !isExceeded && homeRatesHint(atHome, add),
     );
   };
   return {
@@ -99,6 +111,10 @@ export function taxSection({ countries, draft }) {
       warning,
       byPostcode,
     ],
+    async opened() {
+      isExceeded = (await loadDistanceSales(account))?.exceeded ?? false;
+      showUnlisted();
+    },
     update(saved) {
       const hasRates = rates.rows.length > 0;
       flat.element.hidden = hasRates || saved.tax === null;
@@ -111,9 +127,7 @@ export function taxSection({ countries, draft }) {
           .map((name) => [name, `At the ${name} rate`]),
       ]);
       setText(note, describeFlatRate(saved, hasRates));
-      const hasFlatRate = !flat.element.hidden && flat.value !== undefined;
-      const isUnlisted = (code) => !rates.value.some(({ country }) => country === code);
-      showUnlisted(hasFlatRate ? [] : servedCountries(draft).filter(isUnlisted));
+      showUnlisted();
     },
     complete: (changes) => (changes.tax_rates?.length ? { tax: null } : {}),
   };
@@ -166,18 +180,22 @@ function withUnion(untaxed, served) {
   return lacksUnion ? [EU, ...untaxed.filter((code) => !isMember(code))] : untaxed;
 }
 
-function untaxedNotice(codes, countries, home, hasHomeRates, add) {
+function untaxedNotice(codes, countries, { home, hasHomeRates, needsOwnRates }, add) {
   const named = codes.filter((code) => code !== OTHER_COUNTRIES);
   const names = named.map((code) =>
     code === EU ? `countries of the ${EU_NAME}` : (countries.get(code) ?? code),
   );
   if (codes.includes(OTHER_COUNTRIES))
     names.push(hasHomeRates ? "the rest of the world outside the EU" : "the rest of the world");
+  let text = "Orders that go there are not taxed, which may be right for exports.";
+  if (codes.includes(home) || (codes.includes(EU) && home && isMember(home)))
+    text = "Orders in your own country are not taxed. Add its rate, unless your business is exempt.";
+  else if (needsOwnRates)
+    text =
+      "Your sales to other EU countries exceed €10,000, so your own rates no longer suffice there.";
   return warningNotice(
     `No tax rate for ${formatList(names)}`,
-    codes.includes(home) || (codes.includes(EU) && home && isMember(home))
-      ? "Orders in your own country are not taxed. Add its rate, unless your business is exempt."
-      : "Orders that go there are not taxed, which may be right for exports.",
+    text,
     named.length > 0 &&
       h(
         "button",
