@@ -23,9 +23,13 @@ _TRIAL_NOTE: Final = """\
 The shop now has a sale, and samples of shipping, tax and payment on delivery.
 The tax rate is made up: 10 % in Germany, and none elsewhere.
 The name, logo, colour, home page, menu and footer are samples too.
-Before you sell, end the sale with `cartnet sample --remove`.
+Before you sell, run `cartnet sample --remove`.
 Then replace the other samples under Settings, and check the currency.
 Any order without a trial link gets a real invoice number."""
+
+_CLOSED_NOTE: Final = """\
+The sample's shipping, tax or payment is gone, so the shop is closed now.
+Enter your own under Settings, and then open the shop."""
 
 
 def console_url(configuration: Configuration) -> str:
@@ -63,7 +67,9 @@ async def run(
     status = msgspec.convert(response, SampleStatus)
     text = _describe_items(status, console.url, remove)
     if status.sale_ended:
-        return f"{text} and ended their sale; the settings stay until you replace them"
+        text += " and ended their sale"
+    if status.closed:
+        return f"{text}\n{_CLOSED_NOTE}"
     return f"{text}\n{_TRIAL_NOTE}" if shop else text
 
 

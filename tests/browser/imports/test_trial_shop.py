@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
+from cartnet.shop.settings.sample import SAMPLE_SETTINGS
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
 from tests.browser.operator_page import open_page
 from tests.browser.shops import (
@@ -60,7 +61,13 @@ def test_a_visitor_sees_the_whole_shop(browsers, shop):
 
 
 def test_the_setup_guide_asks_for_the_owners_settings(browsers, shop):
-    assert "ended their sale" in shop.cluster.tool("sample", "--remove").stdout
+    settings = shop.operator.call("get_settings")
+    said = shop.cluster.tool("sample", "--remove").stdout
+    assert "ended their sale" in said
+    assert "the shop is closed now" in said
+    # The guide recognises the sample's terms by their values.
+    terms = {name: settings[name] for name in SAMPLE_SETTINGS}
+    change_settings(shop, {**terms, "closed": False})
     shop.put_item("mug", "Mug")
     change_settings(shop, {"address": "Weg 1"})
     page = open_page(browsers, shop, "")

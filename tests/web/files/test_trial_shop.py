@@ -118,6 +118,39 @@ def test_removal_clears_the_menu_and_filters_unless_they_were_edited(shop, edite
         assert settings.get(name, []) == own.get(name, [])
 
 
+OWN_TERMS = {
+    "shipping_methods": [
+        {"id": "post", "name": "Post", "price": 1, "countries": ["DE"]}
+    ],
+    "tax_rates": [{"country": "DE", "class": "standard", "rate": "19"}],
+    "payment_methods": [{"id": "on_delivery", "name": "Cash"}],
+}
+
+
+@pytest.mark.parametrize("unedited", [*OWN_TERMS, None])
+def test_removal_closes_a_shop_that_still_has_sample_terms(shop, unedited):
+    shop.ask("POST", SET_UP)
+    own = {name: value for name, value in OWN_TERMS.items() if name != unedited}
+    shop.ask("PATCH", "/settings", expected_version=1, **own)
+
+    status = shop.ask("DELETE", SAMPLE)
+
+    settings = shop.ask("GET", "/settings")
+    assert {name: settings[name] for name in OWN_TERMS if settings[name]} == own
+    assert settings["closed"] == status.get("closed", False) == (unedited is not None)
+
+
+def test_removal_keeps_a_shipping_method_that_the_owners_payment_needs(shop):
+    shop.ask("POST", SET_UP)
+    cash = {"id": "on_delivery", "shipping_methods": ["pickup"]}
+    shop.ask("PATCH", "/settings", expected_version=1, payment_methods=[cash])
+
+    shop.ask("DELETE", SAMPLE)
+
+    methods = shop.ask("GET", "/settings")["shipping_methods"]
+    assert [each["id"] for each in methods] == ["pickup"]
+
+
 def test_setup_that_must_wait_for_an_upgrade_fails_at_once(shop):
     shop.intercept("change_settings", lambda _: fail(still_upgrading("it", "wait")))
 
@@ -217,12 +250,11 @@ def test_removal_ends_only_the_sample_sale(shop):
         shop.ask("PUT", f"/sales/{name}", **{"percent": "20", **terms})
     expected = dict.fromkeys(owners, "running")
 
-    for name in ("sample-5", "sample-6"):
-        shop.ask("POST", SET_UP)
-        assert shop.sales() == {**expected, name: "running"}
-        shop.ask("DELETE", SAMPLE)
-        expected[name] = "ended"
-        assert shop.sales() == expected
+    shop.ask("POST", SET_UP)
+    assert shop.sales() == {**expected, "sample-5": "running"}
+    shop.ask("DELETE", SAMPLE)
+    assert shop.sales() == {**expected, "sample-5": "ended"}
+    shop.assert_refused(409, "has saved settings")
 
 
 def test_the_owners_items_are_never_reduced(shop):

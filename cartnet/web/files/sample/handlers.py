@@ -42,6 +42,8 @@ class SampleStatus(msgspec.Struct, frozen=True):
         remove the demo items A, B and C.
     :ivar shop: True if the request also set up the sample settings, otherwise absent.
     :ivar sale_ended: True if the request ended the sample sale, otherwise absent.
+    :ivar closed: True if the request closed the shop, because it removed the last
+        shipping method, tax rate or payment method. Otherwise absent.
     """
 
     items: int
@@ -49,6 +51,7 @@ class SampleStatus(msgspec.Struct, frozen=True):
     removed: int = 0
     shop: bool | UnsetType = UNSET
     sale_ended: bool | UnsetType = UNSET
+    closed: bool | UnsetType = UNSET
 
 
 class SampleHandlers:
@@ -124,18 +127,23 @@ class SampleHandlers:
         await trial_shop.save_settings(shop, look)
 
     async def remove(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Remove the sample items, sale, menu and filters. Other settings stay."""
+        """Remove the sample items and sale, and the unedited sample settings."""
         shop = await self._authorize(request)
         _taken, samples = await self._look_up(shop)
+        closed = await trial_shop.clear_settings(shop)
         sale_ended = await trial_shop.end_sale(shop)
-        await trial_shop.clear_navigation(shop)
         for item in samples:
             try:
                 await shop.send_raw(REMOVE_ITEM(item=item))
             except ApiError as error:
                 if error.code != "not_found":  # A retry finds the item gone.
                     raise
-        status = SampleStatus(0, removed=len(samples), sale_ended=sale_ended or UNSET)
+        status = SampleStatus(
+            0,
+            removed=len(samples),
+            sale_ended=sale_ended or UNSET,
+            closed=closed or UNSET,
+        )
         return respond(request, msgspec.json.encode(status))
 
     async def _authorize(self, request: HttpRequest) -> ShopClient:

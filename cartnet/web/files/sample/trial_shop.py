@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from contextlib import suppress
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final
 
@@ -65,8 +64,7 @@ async def find_sign_of_use(shop: ShopClient) -> str | None:
 
 def _are_samples(settings: Settings) -> bool:
     """Return whether only this module has saved the settings."""
-    is_cleared = settings.home_offers and not settings.menu
-    return settings.version == (2 if is_cleared else 1) and all(
+    return settings.version == 1 and all(
         getattr(settings, name) == value for name, value in SAMPLE_SETTINGS.items()
     )
 
@@ -95,20 +93,65 @@ async def save_settings(shop: ShopClient, look: dict[str, Any]) -> None:
             raise
 
 
-async def clear_navigation(shop: ShopClient) -> None:
-    """Remove the sample's unedited menu, filters and swatches, if the user may."""
-    with suppress(ApiError):
+async def clear_settings(shop: ShopClient) -> bool:
+    """Remove the unedited sample settings except the brand, if the user may.
+
+    :return: Whether this has closed the shop, because it has lost its last shipping
+        method, tax rate or payment method.
+    """
+    try:
         settings = await shop.send(GET_SETTINGS())
-        with use_language(settings.language):
-            sample = sample_home_page()
-        changes: dict[str, Any] = {
-            name: ()
-            for name in ("menu", "filter_options", "swatches")
-            if msgspec.to_builtins(getattr(settings, name)) == sample[name]
-        }
+        terms = _without_sample_terms(settings)
+        changes = {**_without_sample_navigation(settings), **terms}
+        if closes := not (settings.closed or all(terms.values())):
+            changes["closed"] = True
         if changes:
-            change = CHANGE_SETTINGS(expected_version=settings.version, **changes)
-            await shop.send_raw(change)
+            await _save_once(shop, settings, changes)
+    except ApiError as error:
+        if error.code != "forbidden":
+            raise
+        return False
+    return closes
+
+
+async def _save_once(
+    shop: ShopClient, settings: Settings, changes: dict[str, Any]
+) -> None:
+    try:
+        await shop.send_raw(
+            CHANGE_SETTINGS(expected_version=settings.version, **changes)
+        )
+    except ApiError:
+        saved = await shop.send(GET_SETTINGS())  # A retry finds the changes saved.
+        if any(getattr(saved, name) != value for name, value in changes.items()):
+            raise
+
+
+def _without_sample_navigation(settings: Settings) -> dict[str, Any]:
+    """Return the changes that clear the sample's menu, filters and swatches."""
+    with use_language(settings.language):
+        sample = sample_home_page()
+    return {
+        name: ()
+        for name in ("menu", "filter_options", "swatches")
+        if msgspec.to_builtins(getattr(settings, name)) == sample[name]
+    }
+
+
+def _without_sample_terms(settings: Settings) -> dict[str, Any]:
+    """Return the changes that remove the sample's shipping, tax and payment.
+
+    A shipping method stays if one of the owner's payment methods is limited to it.
+    """
+    named = {id_ for each in settings.payment_methods for id_ in each.shipping_methods}
+    needed = [each for each in settings.shipping_methods if each.id in named]
+    changes = {}
+    for name, samples in SAMPLE_SETTINGS.items():
+        saved = getattr(settings, name)
+        kept = tuple(each for each in saved if each in needed or each not in samples)
+        if kept != saved:
+            changes[name] = kept
+    return changes
 
 
 async def arrange(shop: ShopClient, samples: list[str]) -> None:
