@@ -576,7 +576,7 @@ def continue_order_changes(shop: Shop, record: Record) -> None:
     small, large = stock()
     call("cancel_order", order=record.orders["swapped"])
     assert stock() == [small + 1, large + 1]
-    call("cancel_order", order=record.orders["restocked"])
+    call("cancel_order", order=record.orders["restocked"], returned=True)
     assert stock() == [small + 2, large + 1]
 
     holds = call("get_order", order=record.orders["added to"])["shipping_holds"]
