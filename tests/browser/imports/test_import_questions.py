@@ -101,6 +101,36 @@ def test_page_asks_whether_prices_are_in_cents(
     assert (euro_shop.price("x1"), euro_shop.price("x2")) == (5000, 7000)
 
 
+def test_unit_is_not_remembered_for_another_file(
+    chromium: Browser, euro_shop: ShopHelper
+) -> None:
+    with open_browsers(chromium, euro_shop.cluster) as browsers:
+        page = open_page(browsers, euro_shop, "import")
+
+        def choose(name: str, title: str, price: str) -> None:
+            content = f"SKU,Name,{title},Weight (kg)\nu1,{name},{price},2\n".encode()
+            page.locator("#view input[type=file]").first.set_input_files(
+                {"name": f"{name}.csv", "mimeType": "text/csv", "buffer": content}
+            )
+
+        choose("Bowl", "price", "1850")
+        page.get_by_role("button", name="They are cents").click()
+        expect(product_row(page, "Bowl")).to_contain_text("€18.50")
+
+        choose("Plate", "Price", "18")
+        expect(product_row(page, "Plate")).to_contain_text("€18.00")
+        choose("Dish", "price", "1850")
+        page.get_by_role("button", name="They are whole amounts").click()
+        expect(product_row(page, "Dish")).to_contain_text("€1,850.00")
+        choose("Cup", "price", "1850")
+        page.get_by_role("button", name="They are cents").click()
+        expect(product_row(page, "Cup")).to_contain_text("€18.50")
+        choose("Jar", "price", "30.50")
+        expect(product_row(page, "Jar")).to_contain_text("€30.50")
+        weight = page.get_by_label("Column D, Weight (kg)").locator("option:checked")
+        expect(weight).to_have_text("Weight")
+
+
 def test_page_asks_for_the_name_column(
     chromium: Browser, euro_shop: ShopHelper
 ) -> None:

@@ -38,7 +38,7 @@ import {
 import { importResult } from "./import_result.js";
 
 const PROGRESS_DELAY_MS = 700;
-const REMEMBERED_OPTIONS = [
+const LAYOUT_OPTIONS = [
   "encoding",
   "prices",
   "weights",
@@ -195,7 +195,7 @@ export class ImportPage {
   #choose(options) {
     for (const [name, value] of Object.entries(options)) {
       if (name === "columns") this.#layout.confirmPrices();
-      else if (REMEMBERED_OPTIONS.includes(name)) this.#layout.answers[name] = value;
+      else if (LAYOUT_OPTIONS.includes(name)) this.#layout.answers[name] = value;
       else this.#options[name] = value;
     }
     this.#preview();
@@ -402,8 +402,11 @@ export class ImportPage {
         ? "Tick this to ignore even the stock that you have edited."
         : usesOnlyChanges
           ? "Tick this to ignore even the stock that has changed since your last import."
-          : "Unless you tick this, the stock in the file will replace the current stock, and " +
-            "units sold since the file was created will be in stock again.";
+          : source === "cartnet" && this.#options.all_cells !== "true"
+            ? "Unless you tick this, the file can lower the stock, and can raise that of " +
+              "products that you have never sold."
+            : "Unless you tick this, the stock in the file will replace the current stock, and " +
+              "units sold since the file was created will be in stock again.";
     return optionField("import-keep-stock", "Keep current stock", kept, onchange, hint);
   }
 

@@ -38,7 +38,7 @@ const FIELD_LABELS = {
   description_markdown: "Description in Markdown",
   tax: "Tax rate",
   tax_class: "Tax class",
-  weight_grams: "Weight in grams",
+  weight_grams: "Weight",
   requires_shipping: "Needs shipping",
   shipping_class: "Shipping class",
   lead_days: "Extra working days",

@@ -18,7 +18,7 @@ export function columnLetters(position) {
  */
 export class ImportLayout {
   preview = null;
-  /** Import options that are worth remembering, such as `encoding` and `prices`. */
+  /** Import options that say how to read the file, such as `encoding` and `prices`. */
   answers = {};
   /**
    * By sheet name: `{ chosen, headerRow, omitRows, corrections, columns }`. `columns` has the

@@ -9,6 +9,9 @@ import { shapeOf } from "./import_layout.js";
 const STORAGE_NAME = "import-choices";
 const LISTS_MAX = 30;
 
+/** The answers that hold for one file only. Another with the same titles may have other units. */
+export const UNIT_OPTIONS = ["prices", "weights"];
+
 /** The memory of the choices for one file. */
 export class ImportMemory {
   /** The remembered list whose choices were applied: `{ fileName, savedAt }`, or null. */
@@ -35,6 +38,7 @@ export class ImportMemory {
         if (isNew || !choices[index]) this.newSheets.push(name);
       }
       layout.answers = { ...list.answers };
+      for (const name of UNIT_OPTIONS) delete layout.answers[name];
       // Unicode is not a guess, so the supplier has changed the encoding.
       if (!encoding || encoding.startsWith("UTF")) delete layout.answers.encoding;
       this.recalled = list;

@@ -8,6 +8,7 @@ import { variantName } from "../items/item_values.js";
 import { icon } from "../widgets/icons.js";
 import { capitalise } from "../widgets/words.js";
 import { encodingLabel } from "./import_encodings.js";
+import { UNIT_OPTIONS } from "./import_memory.js";
 
 const OPEN_ROWS_MAX = 20;
 const NAME_CHARACTERS_MAX = 60;
@@ -378,15 +379,12 @@ export function optionField(id, label, checked, onchange, hint = null) {
 /** Create the notice that says that the choices were remembered, or will be. */
 export function memoryNotice({ recalled, newSheets, isSaved }, layout, onForget) {
   if (!isSaved) return null;
-  const { prices } = layout.answers;
+  const hasUnit = UNIT_OPTIONS.some((name) => layout.answers[name] || recalled?.answers?.[name]);
   const sentences = recalled
     ? [
         "This file looks like ",
         h("strong", {}, h("bdi", {}, recalled.fileName)),
         `, so your choices of ${formatDateTime(recalled.savedAt)} were used again.`,
-        prices && ` A price of 50 means ${prices === "cents" ? "0.50" : "50.00"}.`,
-        ALTERNATIVES.prices[prices] &&
-          ` 1.279 means ${prices === "decimals" ? "1.28" : "1279.00"}.`,
         layout.keepsStock && " The stock in the file is ignored.",
         newSheets.length > 0 && ` Check these new or changed sheets: ${newSheets.join(", ")}.`,
       ]
@@ -394,7 +392,12 @@ export function memoryNotice({ recalled, newSheets, isSaved }, layout, onForget)
   return h(
     "section",
     { class: "notice import-memory", "aria-label": "Remembered choices" },
-    h("p", { class: "wrap-anywhere" }, sentences),
+    h(
+      "p",
+      { class: "wrap-anywhere" },
+      sentences,
+      hasUnit && " An answer about the unit of prices or weights applies to one file only.",
+    ),
     h("button", { type: "button", class: "button small", onclick: onForget }, "Forget my choices"),
   );
 }
