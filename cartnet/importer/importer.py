@@ -26,6 +26,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import ITEM_IDS_MAX, SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.importer.fields.notices import Notice
 from cartnet.importer.plan.comparison import Query, Summary
+from cartnet.importer.plan.home_rates import HomeRates
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue.calls import (
@@ -220,9 +221,9 @@ class Importer:
         It stays unknown until a rolling upgrade has ended. The file is then imported
         as in the previous release.
         """
-        is_snapshot = await self._plan.run(ImportPlan.is_snapshot)
+        may_be_outdated = await self._plan.run(ImportPlan.may_be_outdated)
         if not (
-            is_snapshot
+            may_be_outdated
             or await self._plan.run(ImportPlan.has_digests)
             or await self._plan.run(ImportPlan.has_scheduled_sales)
         ):
@@ -235,7 +236,7 @@ class Importer:
             if not (is_unknown or "upgrading" in error.details):
                 raise
             self._can_schedule = False
-        self._uses_records = is_snapshot and self._shop_id is not None
+        self._uses_records = may_be_outdated and self._shop_id is not None
 
     async def _fetch_last_imports(self, ids: Sequence[str]) -> None:
         """Give the plan the shop's records of the items that it compares next."""
@@ -248,7 +249,7 @@ class Importer:
     async def _compare(self, replace: bool, dry_run: bool) -> None:
         plan = self._plan
         query: Query | None
-        tax_classes, shipping_classes = await self._fetch_classes()
+        tax_classes, home_rates, shipping_classes = await self._fetch_classes()
         has_sales = bool((await self._send(LIST_SALES())).sales)
         query, total = await plan.run(
             ImportPlan.begin_comparison,
@@ -259,6 +260,7 @@ class Importer:
             shipping_classes,
             self._shop_id,
             self._can_schedule,
+            home_rates,
         )
         while query is not None:
             self._progress(Progress("comparing", min(query.compared, total), total))
@@ -275,19 +277,21 @@ class Importer:
                     await self._fetch_last_imports([each.id for each in listed])
                 query = await plan.run(ImportPlan.compare_page, page)
 
-    async def _fetch_classes(self) -> tuple[list[str], list[str]]:
-        """Return the tax classes with a rate, and the shipping classes with a rule.
+    async def _fetch_classes(self) -> tuple[list[str], HomeRates, list[str]]:
+        """Return the shop's tax classes, its home rates and its shipping classes.
 
-        The shop is asked only if the file has any class.
+        Only classes with a rate or a rule count. The shop is asked only if the file has
+        any class or tax rate.
         """
         if not await self._plan.run(ImportPlan.has_classes):
-            return [], []
+            return [], HomeRates({}), []
         shop = msgspec.json.decode(await self._send_raw(GET_SHOP()))
         methods = msgspec.convert(
             shop.get("shipping_methods", ()), list[ShippingMethod]
         )
         return (
             [rate["class"] for rate in shop.get("tax_rates", ())],
+            HomeRates.from_shop(shop),
             [name for method in methods for name in method.named_classes],
         )
 

@@ -15,7 +15,7 @@ from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ScheduledSale
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
-from tests.importer.files import changes, export_csv, items, parse
+from tests.importer.files import changes, compare, export_csv, items, parse, read
 from tests.importer.importing_shop import ImportingShop, texts
 
 BERLIN = ImportOptions(timezone="Europe/Berlin")
@@ -194,3 +194,16 @@ def test_part_can_be_sent_again_after_its_sale_has_started():
     shop.run(4)
 
     assert shop.ask("add_import_items", shop.operator, **part)["staged"] == 1
+
+
+@pytest.mark.parametrize(
+    ("end", "details"), [("2020-07-01", []), ("2040-07-01", ["tent (sale with dates)"])]
+)
+def test_sale_that_has_ended_since_the_export_is_no_change(end, details):
+    sale = ScheduledSale(10_000, None, at(f"{end}T00:00Z"))
+    page = DescribedItems((replace(TENT, scheduled_sale=sale),), None)
+    data = CsvExport(2, for_editing=True).format(page)
+
+    report = compare(read(data), [replace(TENT, scheduled_sale=None)]).report("")
+
+    assert [each.text.rpartition(": ")[2] for each in report.notices] == details

@@ -182,3 +182,45 @@ def test_shop_recognises_its_exports_after_any_number_of_restores():
     for export in exports:
         shop.import_text(export)
         assert shop.items["lamp"].stock == 0
+
+
+def without_digest(shop):
+    return shop.export()
+
+
+def with_damaged_digest(shop):
+    return shop.export_as(None).removesuffix(b'"\r\n') + b'b"\r\n'
+
+
+@pytest.mark.parametrize("export", [without_digest, with_damaged_digest])
+def test_own_export_without_a_digest_puts_no_sold_unit_back(export):
+    shop = LampShop(LIST)
+    data = export(shop)
+    shop.sell(2)
+
+    report = shop.import_text(data.replace(b"20.00", b"22.00"))
+
+    assert shop.lamp == (2200, None, 1)
+    assert "does not raise the stock of 1 item: lamp (1, not 3)" in texts(report)
+    assert "It raises" not in texts(report)
+    shop.import_text(data, all_cells=True)
+    assert shop.lamp == (2000, None, 3)
+
+
+@pytest.mark.parametrize(("sold", "given"), [(1, 1), (0, 9)])
+def test_own_export_without_a_digest_sets_other_stock(sold, given):
+    data = LampShop(LIST.replace(",3", f",{given}")).export()
+    shop = LampShop(LIST)
+    shop.sell(sold)
+
+    shop.import_text(data)
+
+    assert shop.lamp == LampShop(data).lamp == (2000, None, given)
+
+
+def test_edited_stock_beside_a_digest_is_raised():
+    shop = LampShop(LIST)
+    data = shop.export_as(None)
+    shop.sell(2)
+    shop.import_text(data.replace(b'"3"', b'"9"'))
+    assert shop.lamp == (2000, None, 9)

@@ -544,8 +544,11 @@ def test_rate_of_its_own_is_a_warning_only_for_an_existing_item(shop):
 
     new, same, other = (shop.import_text(text.format(rate)) for rate in (7, 7, 19))
 
-    assert "will apply to" not in texts(new) + texts(same)
-    assert "will apply to 1 item" in texts(other)
+    warnings = [
+        [each.warning for each in report.notices if "will apply to 1 item" in each.text]
+        for report in (new, same, other)
+    ]
+    assert warnings == [[False], [], [True]]
 
 
 @pytest.mark.parametrize("seed", range(cases(25)))

@@ -160,19 +160,19 @@ class ReadFileTests(SynchronousTestCase):
 
         prices("180", "50", "900")
         self.assertEqual(self.found.unit_questions, {0: ("i0", "180.00", "1.80")})
-        self.assertEqual(prices("180", "900", title="Price"), [18_000, 90_000])
+        self.assertEqual(prices("580", "900", title="Price"), [58_000, 90_000])
         (notice,) = self.found.notices
         self.assertEqual(
             notice.text,
-            "i0 will cost 180.00, and i1, the most expensive item, 900.00."
-            " Did you mean 1.80 and 9.00?",
+            "i0 will cost 580.00, and i1, the most expensive item, 900.00."
+            " Did you mean 5.80 and 9.00?",
         )
         self.assertEqual(prices("180", prices="whole"), [18_000])
         self.assertEqual(self.found.notices, [])
         self.assertEqual(prices("180", "49.90"), [18_000, 4_990])
         self.assertEqual(self.found.notices, [])
         self.assertEqual(prices("1,279", "5"), [127_900, 500])
-        self.assertEqual(prices("180", title="Preis"), [18_000])
+        self.assertEqual(prices("580", title="Preis"), [58_000])
         self.assertEqual(self.found.notices[0].options, {"prices": "cents"})
         self.assertEqual(prices("180", title="Variant Price"), [18_000])
         self.assertEqual(prices("9.333", "41.322314"), [933, 4_132])

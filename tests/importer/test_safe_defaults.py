@@ -30,6 +30,20 @@ def test_whole_numbers_are_whole_amounts(title):
     assert changes(f"SKU,Name,{title}\nmug,Mug,18\n")[0].price == 1800
 
 
+@pytest.mark.parametrize(
+    ("prices", "is_asked"),
+    [
+        ([18], False),
+        ([120, 249], False),
+        ([18, 35, 900], False),
+        ([50, 859, 1850], True),
+    ],
+)
+def test_cents_are_suspected_only_if_most_prices_are_high(prices, is_asked):
+    rows = "".join(f"mug{each},Mug {each},{each}\n" for each in prices)
+    assert ("Did you mean" in texts(report_on(f"SKU,Name,Price\n{rows}"))) == is_asked
+
+
 def test_lower_case_title_is_refused_until_the_unit_is_chosen():
     text = "id,name,price\nmug,Mug,18\n"
 
@@ -94,7 +108,10 @@ def test_sale_price_of_zero_creates_no_item():
 
 def test_file_with_nothing_but_new_prices_of_zero_is_refused():
     (error,) = report_on("SKU,Name,Price\nmug,Mug,0\n", [VASE]).errors
-    assert "its price is 0" in error.reason
+    assert error.reason == (
+        "this row was left out because its price is 0, and the file has nothing else"
+        " to import"
+    )
 
 
 def test_prices_of_zero_can_be_allowed():

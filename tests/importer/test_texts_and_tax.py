@@ -216,7 +216,7 @@ def test_only_etsy_writes_spaces_as_underscores():
     assert items(f"Title,Handle,Variant Price,Tags{row}")[0].category == "Wall_Art"
 
 
-@pytest.mark.parametrize(("price", "is_asked"), [("434.5", False), ("434.0", True)])
+@pytest.mark.parametrize(("price", "is_asked"), [("734.5", False), ("734.0", True)])
 def test_prices_with_a_fraction_cannot_be_cents(price, is_asked):
     found = parse(f"Code,Name,Preis\nA,Basin,{price}\nB,Tap,594").notices
     assert any("Did you mean" in each.text for each in found) == is_asked

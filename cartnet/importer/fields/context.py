@@ -59,7 +59,7 @@ class ImportOptions:
         False, such prices are imported. With None, they create no item and replace no
         higher price, but the rows' other cells apply.
     :ivar all_cells: whether to import even the unedited cells of an export for editing,
-        and the cells that another platform's export repeats.
+        and the cells of any other export that may be outdated.
     :ivar ignore_tax: whether to ignore the file's tax rates and classes.
     :ivar update_options: whether products that are already in the shop get the
         options and variants that new ones would.

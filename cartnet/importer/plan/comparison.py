@@ -46,6 +46,7 @@ if TYPE_CHECKING:
     from sqlite3 import Connection
 
     from cartnet.importer.plan.copied_pictures import CopiedPictures
+    from cartnet.importer.plan.home_rates import HomeRates
     from cartnet.importer.plan.option_survey import OptionSurvey
 
 _LOOKUP_COST: Final = 20
@@ -134,19 +135,21 @@ class Comparison:
         replaces: bool,
         reads_all: bool,
         tax_classes: Collection[str],
+        home_rates: HomeRates,
         protected_ids: DiskMap[str] | None,
         has_sales: bool,
         shop_id: str | None,
         now: int,
         can_schedule: bool,
     ) -> None:
-        self._now = now
         self._can_schedule = can_schedule
         self.old_cells = OldCells(parsed, scratch)
         self._drops_old_cells = shop_id is not None
         self.prices = PriceChanges(parsed, decimals)
         self.wrongly_removed: tuple[str, str] | None = None
-        self._checker = ItemChecker(parsed, tax_classes, shop_id)
+        self._checker = ItemChecker(
+            parsed, self.old_cells, tax_classes, home_rates, shop_id, now
+        )
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
         self._has_sales = has_sales
@@ -342,6 +345,7 @@ class Comparison:
                 continue
             self.valid_rows += 1
             item = self._checker.adapt(row, old, item)
+            item = self._checker.classify(row, old, item)
             if old is not None and self._has_options:
                 item = self._keep_identity(row, old, item)
             if is_stock_ignored(old, item):
@@ -351,9 +355,7 @@ class Comparison:
             item = self._keep_tracking(row, old, item)
             if self._drops_old_cells:
                 item = self.old_cells.drop(row, old, item)
-            item = self._checker.update_sale(
-                row, item, self._now, can_schedule=self._can_schedule
-            )
+            item = self._checker.update_sale(row, item, can_schedule=self._can_schedule)
             changes = changed_fields(old, item)
             if old is not None and "price" in changes and self._matches_chosen_names:
                 self._repriced_by_name.add(row, row)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from cartnet.importer.fields.notices import Notice, Sample, abbreviate
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
     from cartnet.importer.fields.product_rows import Note
     from cartnet.importer.products.parsed_file import ParsedFile
@@ -34,3 +34,8 @@ class Findings:
                 options,
                 note.is_warning,
             )
+
+
+def list_fields(names: Iterable[str]) -> str:
+    """List the names of an item's fields for a notice."""
+    return ", ".join(names).replace("scheduled_sale", "sale with dates")

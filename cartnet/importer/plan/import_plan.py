@@ -26,6 +26,7 @@ from cartnet.importer.fields.preview import (
 )
 from cartnet.importer.plan.comparison import Comparison, Query, Summary
 from cartnet.importer.plan.copied_pictures import CopiedPictures
+from cartnet.importer.plan.home_rates import HomeRates
 from cartnet.importer.plan.option_survey import OptionSurvey
 from cartnet.importer.plan.report import Outcome, Report
 from cartnet.importer.plan.slugs import NO_SLUGS, SlugImport
@@ -147,10 +148,10 @@ class ImportPlan:
         return bool(readings)
 
     def has_classes(self) -> bool:
-        """Return whether the file has any tax class or shipping class."""
+        """Return whether the file has any tax rate, tax class or shipping class."""
         if self._slugs:
             return False
-        return self.parsed.has_tax_classes or bool(self.parsed.shipping_classes)
+        return self.parsed.has_tax or bool(self.parsed.shipping_classes)
 
     def has_scheduled_sales(self) -> bool:
         return not self._slugs and self.parsed.has_scheduled_sales
@@ -160,10 +161,12 @@ class ImportPlan:
         tables = () if self._slugs else self.parsed.tables
         return any(each.header.digest_column is not None for each in tables)
 
-    def is_snapshot(self) -> bool:
-        """Return whether the file is another platform's export, and no feed."""
-        tables = () if self._slugs else self.parsed.tables
-        return any(each.header.is_snapshot for each in tables)
+    def may_be_outdated(self) -> bool:
+        """Return whether the file is an export that does not show its new cells."""
+        return not self._slugs and (
+            self.parsed.has_rows_without_digest
+            or any(each.header.is_snapshot for each in self.parsed.tables)
+        )
 
     def next_links(self, copies: dict[str, str]) -> list[str]:
         """Return the next batch of the file's picture links to look up in the shop.
@@ -181,6 +184,7 @@ class ImportPlan:
         shipping_classes: Sequence[str] = (),
         shop_id: str | None = None,
         can_schedule: bool = True,
+        home_rates: HomeRates | None = None,
     ) -> tuple[Query, int]:
         """Start comparing afresh. Return the first query and the number of items.
 
@@ -207,6 +211,7 @@ class ImportPlan:
             replaces=replace,
             reads_all=replace and dry_run,
             tax_classes=tax_classes,
+            home_rates=home_rates or HomeRates({}),
             protected_ids=reader.skipped_ids if replace and reader.skipped else None,
             has_sales=has_sales,
             shop_id=shop_id,
@@ -364,7 +369,10 @@ class ImportPlan:
         if not self._has_compared or self._comparison.valid_rows:
             return None
         for first in self._comparison.left_out.first[:1]:
-            reason = f"nothing is left to import without this row, but {first.reason}"
+            reason = (
+                f"this row was left out because {first.reason}, and the file has"
+                " nothing else to import"
+            )
             return msgspec.structs.replace(first, reason=reason)
         return None
 

@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec.structs import replace
 
 from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.plan.changes import changed_fields
 from cartnet.importer.plan.damage import is_damaged
-from cartnet.importer.plan.findings import Findings
+from cartnet.importer.plan.findings import Findings, list_fields
 from cartnet.importer.products.edits import hash_shop_id, merge_edits
 from cartnet.importer.products.linked_options import make_readable, without_copy_number
 from cartnet.importer.products.values.categories import (
@@ -23,6 +24,8 @@ from cartnet.shop.settings.tax_classes import shop_class
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
+    from cartnet.importer.plan.home_rates import HomeRates
+    from cartnet.importer.plan.old_cells import OldCells
     from cartnet.importer.products.parsed_file import ParsedFile
     from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.results import DescribedItem
@@ -64,9 +67,14 @@ _UNTAXED: Final = Note(
     option=("ignore_tax", "true"),
 )
 _OWN_RATE: Final = Note(
-    "The tax rate in brackets will apply to {items} already in the shop, instead of the"
-    " rates in Settings",
+    "The tax rate in brackets will apply to {items} in every country where you charge"
+    " tax, instead of the rates in Settings",
     is_warning=True,
+    option=("ignore_tax", "true"),
+)
+_HOME_RATE: Final = Note(
+    "The file's tax rate is one of your own country's, so the rates of the tax class in"
+    " brackets will apply to {items}",
     option=("ignore_tax", "true"),
 )
 _CLASSIFIED: Final = _UNTAXED._replace(
@@ -188,11 +196,21 @@ class ItemChecker:
     :param tax_classes: the classes for which the shop has a rate.
     :param shop_id: the id by which the shop's own exports name it. Without it, every
         export counts as its own.
+    :param now: the Unix time for which the file's sales are compared.
     """
 
     def __init__(
-        self, parsed: ParsedFile, tax_classes: Collection[str], shop_id: str | None
+        self,
+        parsed: ParsedFile,
+        old_cells: OldCells,
+        tax_classes: Collection[str],
+        home_rates: HomeRates,
+        shop_id: str | None,
+        now: int,
     ) -> None:
+        self._old_cells = old_cells
+        self._home_rates = home_rates
+        self._now = now
         self._own_hash = shop_id and hash_shop_id(shop_id)
         self.findings = Findings(parsed)
         self._parsed = parsed
@@ -264,17 +282,39 @@ class ItemChecker:
                 self.findings.add(note, row, name)
         return item
 
-    def update_sale(
-        self, row: int, item: StagedItem, now: int, *, can_schedule: bool
+    def classify(
+        self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> StagedItem:
-        """Return an item with its sale as the shop would store it at the time ``now``.
+        """Replace a new tax rate with the class that has it in the shop's country.
+
+        An item's own rate would override those of all other countries. It is kept if
+        the file asks for one, as cartnet's export and the title ``tax`` do.
+        """
+        header = self._parsed.header_at(row)
+        is_literal = header.is_own_export or header.title_of("tax") == "tax"
+        if is_literal or not item.tax or "tax" not in changed_fields(old, item):
+            return item
+        present = (old and old.tax_class) or STANDARD_CLASS
+        name = self._home_rates.find_class(item.tax, item.tax_class or present)
+        if name is None or (item.tax_class and item.tax_class != name):
+            return item
+        if old is None:
+            self.findings.add(_HOME_RATE, row, name)
+        elif old.tax or name != present:
+            self.findings.add(_HOME_RATE._replace(is_warning=True), row, name)
+        return replace(item, tax="", tax_class=name)
+
+    def update_sale(
+        self, row: int, item: StagedItem, *, can_schedule: bool
+    ) -> StagedItem:
+        """Return an item with its sale as the shop would store it now.
 
         :param can_schedule: False during a rolling upgrade. A running sale then becomes
             the price, as in the previous release.
         """
         if not item.scheduled_sale:
             return item
-        sale = item.scheduled_sale.at(now)
+        sale = item.scheduled_sale.at(self._now)
         if can_schedule or not sale:
             return replace(item, scheduled_sale=sale)
         self.findings.add(_UNSCHEDULED, row)
@@ -340,21 +380,28 @@ class ItemChecker:
         self, row: int, old: DescribedItem, item: StagedItem
     ) -> StagedItem:
         header, add = self._parsed.header_at(row), self.findings.add
-        if header.digest_column is not None and not self._parsed.options.all_cells:
+        all_cells = self._parsed.options.all_cells
+        edits = self._parsed.edits.get(str(row))
+        if header.digest_column is not None and not all_cells:
             exporter = self._parsed.exporters.get(str(row))
             if exporter and self._own_hash and exporter != self._own_hash:
                 add(_OTHER_SHOP, row)
-            elif (edits := self._parsed.edits.get(str(row))) is None:
+            elif edits is None:
                 add(_NO_DIGEST, row)
             else:
+                if sale := item.scheduled_sale:
+                    # A sale that has started or ended by itself is no change.
+                    item = replace(item, scheduled_sale=sale.at(self._now))
                 item, kept, overwritten = merge_edits(edits, item, old, header)
                 for note, names in ((_KEPT, kept), (_CONFLICT, overwritten)):
                     if names:
-                        add(note, row, ", ".join(names))
+                        add(note, row, list_fields(names))
                 # A cell that was changed back after an import looks unedited.
                 if {"price", "tax", "tax_class"}.intersection(kept):
                     add(_KEPT_PRICE, row)
                 return item
+        if edits is None and not all_cells:
+            item = self._old_cells.keep_sold_units(row, old, item)
         if old.tax and self._parsed.small_rates.get(str(row)) == old.tax:
             item = replace(item, tax=None)
         if old.track_stock and item.track_stock is False:
@@ -372,8 +419,10 @@ class ItemChecker:
         header, add = self._parsed.header_at(row), self.findings.add
         if changes.get("tax") == "0" and header.is_platform_export:
             add(_UNTAXED, row)
-        elif old is not None and changes.get("tax"):
-            add(_OWN_RATE, row, f"{changes['tax']} %")
+        elif changes.get("tax") and (old or not header.is_own_export):
+            # A new item's rate overrides nothing in a shop that has no rates yet.
+            is_warning = bool(old or self._home_rates.by_class)
+            add(_OWN_RATE._replace(is_warning=is_warning), row, f"{changes['tax']} %")
         if "tax_class" in changes and "tax class" in header.positions:
             add(_CLASSIFIED, row, changes["tax_class"])
         if changes.get("price") == 0 and (old or not header.is_own_export):

@@ -1,10 +1,11 @@
-"""Keeps another platform's export from undoing sales and the owner's prices.
+"""Keeps an export from undoing sales and the owner's prices.
 
 The shop remembers each item's price and stock in the last export of another platform.
 A price or stock that has not changed since that file changes nothing in the shop. If
 the earlier stock is unknown, the file can lower the stock of an item that has been
-sold, but cannot raise it. The option ``all_cells`` turns both rules off. They do not
-apply to price lists and product feeds.
+sold, but cannot raise it. That also holds for cartnet's own export without a digest.
+The option ``all_cells`` turns both rules off. They do not apply to price lists and
+product feeds.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from msgspec.structs import replace
 from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.changes import changed_fields
-from cartnet.importer.plan.findings import Findings
+from cartnet.importer.plan.findings import Findings, list_fields
 from cartnet.importer.products.scratch import DiskList
 from cartnet.shop.catalogue.last_imports import LastImport
 
@@ -91,13 +92,21 @@ class OldCells:
         if given.stock is not None and given.stock == last.stock:
             repeated += _STOCK_FIELDS
         if kept := [name for name in changed_fields(old, item) if name in repeated]:
-            self.findings.add(_KEPT, row, ", ".join(kept))
-        is_raised = (given.stock or 0) > old.stock
-        if last.stock is None and is_raised and item.item in self._sold:
-            units = "unlimited" if given.stock == STOCK_MAX else given.stock
-            self.findings.add(_NOT_RAISED, row, f"{old.stock}, not {units}")
-            repeated += _STOCK_FIELDS
+            self.findings.add(_KEPT, row, list_fields(kept))
+        if last.stock is None:
+            item = self.keep_sold_units(row, old, item)
         return replace(item, **dict.fromkeys(repeated))
+
+    def keep_sold_units(
+        self, row: int, old: DescribedItem, item: StagedItem
+    ) -> StagedItem:
+        """Drop a row's stock if it would raise that of an item that has been sold."""
+        stock = _stock_of(item) or 0
+        if stock <= old.stock or item.item not in self._sold:
+            return item
+        units = "unlimited" if stock == STOCK_MAX else stock
+        self.findings.add(_NOT_RAISED, row, f"{old.stock}, not {units}")
+        return replace(item, **dict.fromkeys(_STOCK_FIELDS))
 
     def records(self) -> Iterator[bytes]:
         """Yield the JSON of the values to record after the import."""
@@ -109,8 +118,11 @@ def _values_of(item: StagedItem) -> LastImport:
     reduction = None
     if any(each is not None for each in values):
         reduction = _checksum(msgspec.json.encode([each or None for each in values]))
-    stock = STOCK_MAX if item.track_stock is False else item.stock
-    return LastImport(item.item, item.price, reduction, stock)
+    return LastImport(item.item, item.price, reduction, _stock_of(item))
+
+
+def _stock_of(item: StagedItem) -> int | None:
+    return STOCK_MAX if item.track_stock is False else item.stock
 
 
 def _checksum(data: bytes) -> str:

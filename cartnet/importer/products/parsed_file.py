@@ -61,6 +61,9 @@ class ParsedFile:
     :ivar file_error: an error that concerns all rows, if there is one.
     :ivar has_unknown_ids: whether it is unclear which item an invalid row describes.
     :ivar has_repeated_ids: whether rows are invalid because they share an id.
+    :ivar has_tax: whether any item has a tax rate or a tax class.
+    :ivar has_rows_without_digest: whether cartnet's export lacks a valid digest in any
+        row.
     :ivar edits: the edits in each row that has a valid digest, by position.
     :ivar exporters: the hash of the shop that each of those digests names, if any.
     :ivar dated_terms: the amounts and dates of each sale that has a start, by position.
@@ -94,7 +97,8 @@ class ParsedFile:
         self.lost_addresses = LostAddresses(scratch)
         self.columns: tuple[Column, ...] = ()
         self.columns_left_out: tuple[str, ...] = ()
-        self.has_tax_classes = False
+        self.has_tax = False
+        self.has_rows_without_digest = False
         self.has_scheduled_sales = False
         self.shipping_classes: set[str] = set()
         self.has_option_readings = False

@@ -347,7 +347,7 @@ class TableReader:
         elif first is not None and not self._renames_repeats:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
-            parsed.has_tax_classes |= bool(item.tax_class)
+            parsed.has_tax |= bool(item.tax_class or item.tax)
             parsed.has_scheduled_sales |= bool(item.scheduled_sale)
             if item.shipping_class and len(parsed.shipping_classes) < _CLASSES_KEPT:
                 parsed.shipping_classes.add(item.shipping_class)
@@ -356,13 +356,15 @@ class TableReader:
                 parsed.only_additions[str(position)] = True
             if (guess := self._prices.amounts.guessed_decimal) and guess[0] is row:
                 parsed.guessed_decimals[str(position)] = guess[1]
-            if digest := row.text("digest"):
-                edits = find_edits(digest, item, self._header)
-                if edits is not None:
-                    parsed.edits[str(position)] = edits
-                    if exporter := find_exporter(digest):
-                        parsed.exporters[str(position)] = exporter
-                    warn_of_empty_cells(digest, row, item)
+            digest = row.text("digest")
+            edits = find_edits(digest, item, self._header) if digest else None
+            if edits is not None:
+                parsed.edits[str(position)] = edits
+                if exporter := find_exporter(digest):
+                    parsed.exporters[str(position)] = exporter
+                warn_of_empty_cells(digest, row, item)
+            elif self._header.is_own_export:
+                parsed.has_rows_without_digest = True
             for note in dict.fromkeys(row.notes):
                 parsed.add_note(note, position, item_row.id)
 

@@ -2,9 +2,9 @@
 
 For the manual:
 
-``859`` can mean 8.59 or 859.00. If a file could be read either way, the report shows
-two of the resulting prices for you to check. In a currency with two decimals, these
-rules apply:
+``859`` can mean 8.59 or 859.00. If a file could be read either way, and most of its
+prices are 500 or more, the report shows two of them for you to check. In a currency
+with two decimals, these rules apply:
 
 - If any value in the column has a separator, as in ``8,59``, then ``180`` is 180.00.
 - If the column has only whole numbers, and the shop has some of the file's items, their
@@ -34,7 +34,7 @@ the price column yourself, as in ``--columns 'price=Price USD'``.
 from __future__ import annotations
 
 from decimal import Decimal
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.base.currencies import format_amount
 from cartnet.importer.fields.notices import Notice
@@ -53,6 +53,9 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.fields.tables import Table
     from cartnet.importer.products.completion import ItemRow
+
+_HIGH_PRICE: Final = 500
+"""Prices in cents are mostly above this number, and whole amounts mostly below it."""
 
 
 class UnitQuestion(NamedTuple):
@@ -85,6 +88,7 @@ class PriceReader:
         self._sizes = SizeCheck(context, table.sheet)
         self._first: tuple[str, int] | None = None
         self._dearest = ("", -1)
+        self._count = self._high_count = 0
         self.unit_question: UnitQuestion | None = None
 
     def survey(self, row: ProductRow) -> None:
@@ -122,6 +126,10 @@ class PriceReader:
             self.unit_question = self.unit_question or self._ask_unit(label, amount)
         if price:
             self._first = self._first or (label, price)
+            self._count += 1
+            self._high_count += (
+                price >= _HIGH_PRICE * 10**self._context.currency.decimals
+            )
             if price > self._dearest[1]:
                 self._dearest = label, price
         return Prices(price, former, sale, terms)
@@ -136,7 +144,9 @@ class PriceReader:
         """Yield the notices about the whole column."""
         has_cents = self._context.currency.decimals > 0
         is_settled = self.amounts.needs_unit or self.amounts.is_unit_known()
-        if has_cents and self._first and not is_settled:
+        # An export gets here only if its platform is known to have written cents.
+        may_be_cents = self._header.is_snapshot or 2 * self._high_count > self._count
+        if has_cents and self._first and may_be_cents and not is_settled:
             yield self._unit_notice(self._first, self._dearest)
         yield from check_title(self._context, (row for _, row in self._table.preamble))
         yield from self.amounts.notices()
