@@ -321,6 +321,7 @@ def test_flat_terms_stay_until_replaced(chromium: Browser, tmp_path: Path) -> No
             save(page)
             open_settings(page, "payment")
             page.get_by_role("switch", name="Outside provider").uncheck()
+            field(page, "Take orders without payment").check()
             save(page)
             after = saved(shop)
     assert (after["shipping"], after["payment"]) == (None, "none")
