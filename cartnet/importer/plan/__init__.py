@@ -12,10 +12,11 @@ Read in this order::
     option_spellings.py names the spellings that would split a filter
     variant_order.py    keeps new variants in the order of their rows
     items.py            adapts each item to the shop's, and warns of doubtful changes
-    old_cells.py        drops the prices and stock that a platform's export repeats
+    old_cells.py        drops the prices and stock of an export that may be outdated
     price_changes.py    uses the shop's prices to find a price column that was misread
     damage.py           recognises the SKUs and values that a spreadsheet has damaged
     findings.py         collects the rows that each warning lists
+    home_rates.py       finds the tax class that a file's tax rate stands for
     changes.py          finds the fields of an item that differ from the shop's
     slugs.py            sets the items' handles from WordPress's own export
     report.py           the import report, for the terminal and the operator's page
