@@ -257,6 +257,12 @@ CAUSES: Final = (
     ),
     Cause(
         "cancel_order",
+        "shop.orders.fulfilment:NOT_RETURNED",
+        "The order has been shipped, and the call lacks `returned`",
+        "shipped",
+    ),
+    Cause(
+        "cancel_order",
         "shop.orders.move_to_cart:PAYMENT_OPEN shop.pricing.declines:_ERRORS",
         "With `to_cart`, Stripe has not confirmed that the order is unpaid, or the shop"
         " is closed",
@@ -286,16 +292,17 @@ CAUSES: Final = (
         "held",
     ),
     Cause(
-        "ship_order",
+        "ship_order mark_order",
         "shop.orders.fulfilment:WITHDRAWN",
-        "A withdrawal holds the order",
+        "A withdrawal holds the order. `mark_order` refuses only API tokens",
         "withdrawn",
     ),
     Cause(
-        "ship_order",
+        "ship_order mark_order",
         "shop.orders.fulfilment:ON_HOLD shop.orders.fulfilment:EXCHANGE_ON_HOLD",
         "The order has another [hold](types.md#shippinghold) that is more than a"
-        " warning, for example after a dispute, a refund or a test payment",
+        " warning, for example after a dispute, a refund or a test payment."
+        " `mark_order` refuses only API tokens",
     ),
     Cause(
         "ship_order",
@@ -345,6 +352,13 @@ CAUSES: Final = (
         "Today, `details.item` costs `details.price` and `details.to` costs"
         " `details.to_price`, and the call lacks `any_price`",
         "price_differs",
+    ),
+    Cause(
+        "swap_items",
+        "shop.swaps.shipping:find_refusal",
+        "The order's shipping method cannot carry the new items, or its surcharge rises"
+        " by `details.surcharge`, and the call lacks `any_shipping`",
+        "not_shippable surcharge_differs",
     ),
     Cause(
         "swap_items",
@@ -462,6 +476,18 @@ CAUSES: Final = (
         "shop.refunds.moves:move",
         "The payment came through Stripe, the order is not cancelled with its whole"
         " payment due, or `to` is the order's own number",
+    ),
+    Cause(
+        "move_payment",
+        "shop.payments.move_target:check_target",
+        "No order has the number `to`, or that order is unpaid or cancelled",
+        "target_unknown target_unpaid",
+    ),
+    Cause(
+        "refund_order",
+        "shop.refunds.rules:BEING_REFUNDED",
+        "Stripe's dashboard is refunding the whole payment",
+        "refunding",
     ),
     Cause(
         "refund_order",

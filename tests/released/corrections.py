@@ -34,6 +34,8 @@ INTENDED: Final[Sequence[Difference]] = [
     Difference(request="*sales*", at="*.notice_days", released="2", today="0"),
     # The preview's list of fields ends with scheduled_sale.
     Difference(request="*preview=true*", at="*preview.fields", released="*", today="*"),
+    # Withdrawn orders are put on hold by default.
+    Difference(request="*", at="*.withdrawal_holds", released="False", today="True"),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
 

@@ -348,7 +348,9 @@ FEATURES: Final = (
         swaps_calls.CALLS,
         shard=swaps_machine.SHARD,
         inventory=swaps_stock.INVENTORY,
-        in_shard=lambda s: SwapHandlers(s.dispatcher, s.carts, s.coordinator),
+        in_shard=lambda s: SwapHandlers(
+            s.dispatcher, s.carts, s.coordinator, s.inventory
+        ),
         in_inventory=lambda i: serve_stock(i.dispatcher),
         in_router=lambda r: SwapRoutes(r.routes, r.shard_ids),
     ),

@@ -6,14 +6,18 @@ from hashlib import sha256
 from typing import TYPE_CHECKING
 
 import msgspec
+from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.carts.texts import encode_texts
 from cartnet.shop.checkout.handlers import ANY_ITEM
+from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.views import for_staff
+from cartnet.shop.swaps import shipping
 from cartnet.shop.swaps.calls import SWAP_ITEMS, SWAP_STOCK
 from cartnet.shop.swaps.commands import BeginSwap, RequestedSwap, SwapBegun, SwapStock
 from cartnet.shop.swaps.machine import known_result
@@ -21,6 +25,7 @@ from cartnet.shop.swaps.machine import known_result
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
@@ -38,8 +43,13 @@ class SwapHandlers:
     """Begins a swap whose caller a balancer has checked, and runs its saga."""
 
     def __init__(
-        self, dispatcher: Dispatcher, proposer: CartProposer, coordinator: Coordinator
+        self,
+        dispatcher: Dispatcher,
+        proposer: CartProposer,
+        coordinator: Coordinator,
+        inventory: Client,
     ) -> None:
+        self._inventory = inventory
         self._dispatcher = dispatcher
         self._proposer = proposer
         self._coordinator = coordinator
@@ -63,16 +73,40 @@ class SwapHandlers:
             raise _undecided() from None  # The next leader finishes the swap.
 
     async def _begin(
-        self, context: RequestContext, command: BeginSwap
+        self, context: RequestContext[SwapItemsArgs], command: BeginSwap
     ) -> CommandResult:
         """Propose a swap. It freezes its order, so the inventory must be responding."""
-        if not self._dispatcher.store.atomic_checkout:
-            # A retry gets its stored outcome, even while the inventory is down.
-            known = await self._proposer.known_result(context, command, known_result)
-            if known is not None:
-                return known
+        store = self._dispatcher.store
+        # A retry gets its stored outcome, even while the inventory is down.
+        known = await self._proposer.known_result(context, command, known_result)
+        if known is not None:
+            return known
+        if not store.atomic_checkout:
             await self._proposer.find_item(context, ANY_ITEM, _inventory_down)
+        is_checked = versions.CHECKED_ORDER_CHANGES.is_available(store.version)
+        if is_checked and not context.args.any_shipping:
+            refusal = await self._check_shipping(context, command)
+            # An earlier attempt with this key may have changed the order meanwhile.
+            if refusal and not await self._proposer.known_result(
+                context, command, known_result
+            ):
+                raise refusal
         return await self._dispatcher.propose(command, context.deadline)
+
+    async def _check_shipping(
+        self, context: RequestContext, command: BeginSwap
+    ) -> ApiError | None:
+        order = await self._dispatcher.read_linearizable(
+            context, lambda tables: orders.find(tables, None, command.order)
+        )
+        if order is None:
+            return None
+        try:
+            return await shipping.find_refusal(
+                self._inventory, order, command.swaps, context.deadline
+            )
+        except ApiError:
+            raise _inventory_down() from None
 
 
 def serve_stock(dispatcher: Dispatcher) -> None:
@@ -99,7 +133,8 @@ def require_key(context: RequestContext) -> str:
 
 
 def _build_command(context: RequestContext[SwapItemsArgs]) -> BeginSwap:
-    args = context.args
+    # An older leader never gets `any_shipping`, and must compute the same hash.
+    args = replace(context.args, any_shipping=False)
     return BeginSwap(
         session=None,
         key=require_key(context),

@@ -300,7 +300,7 @@ def test_too_much_text_is_explained(browsers, shop):
     ],
     ids=["class", "weight", "surcharge", "days"],
 )
-def test_swap_warns_about_shipping_but_goes_ahead(browsers, shop, details, warning):
+def test_swap_warns_about_shipping(browsers, shop, details, warning):
     rules = {
         "excluded_classes": ["Bulky"],
         "surcharges": [{"class": "Glass", "amount": 300}],
@@ -330,5 +330,10 @@ def test_swap_warns_about_shipping_but_goes_ahead(browsers, shop, details, warni
     modal.get_by_role("radio", name="Shirt, L").check()
     expect(modal.locator(".notice.warn")).to_have_count(0)
     modal.get_by_role("radio", name="Shirt, XL").check()
+    if "lead_days" not in details:
+        browsers.allow_error("409")
+        click(modal, "Swap")
+        expect(modal.get_by_text("To swap them, tick")).to_be_visible()
+        modal.get_by_label("Swap anyway, and keep").check()
     click(modal, "Swap")
     expect(modal).to_have_count(0)
