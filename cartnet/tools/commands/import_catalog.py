@@ -192,7 +192,7 @@ def add_parser(commands: Subparsers) -> None:
         "--all-cells",
         action="store_true",
         help="import even the unedited cells of this shop's export, and the prices and"
-        " stock that another platform's export repeats",
+        " stock of any other export that may be outdated",
     )
     parser.add_argument(
         "--replace",

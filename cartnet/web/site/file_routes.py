@@ -216,7 +216,7 @@ FILE_ROUTES: Final = (
             "all_cells": {
                 **_FLAG,
                 "description": "import even the unedited cells of this shop's export,"
-                " and the prices and stock that another platform's export repeats",
+                " and the prices and stock of any other export that may be outdated",
             },
             "ignore_tax": {
                 **_FLAG,
