@@ -90,7 +90,9 @@ def with_lookups(
     if choice.country is None:
         return command
     place = tax_table.look_up(tables, choice.country, choice.region, postcode or "")
-    vat_place = order_prices.locate_for_vat(tables, choice.country, postcode)
+    vat_place = order_prices.locate_for_vat(
+        tables, choice.country, postcode, choice.region
+    )
     return replace(command, place=place, vat_place=vat_place)
 
 
