@@ -2,7 +2,8 @@
 
 For the manual:
 
-``--remove`` also removes the sale that ``--shop`` has added.
+``--remove`` also removes the sale and the unedited shipping, tax and payment that
+``--shop`` has added. If that leaves any of the three empty, it closes the shop.
 """
 
 from __future__ import annotations

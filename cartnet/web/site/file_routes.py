@@ -474,7 +474,7 @@ FILE_ROUTES: Final = (
         "delete",
         SAMPLE,
         "remove_sample",
-        "Remove the sample catalogue's items, and end their sale",
+        "Remove the sample catalogue's items and unedited settings, and end their sale",
         SampleStatus,
     ),
 )

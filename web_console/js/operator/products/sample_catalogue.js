@@ -81,8 +81,10 @@ export class SampleCatalogue {
     setText(this.button, removes ? "Removing …" : "Loading samples …");
     this.problem.replaceChildren();
     try {
-      this.#count = (await api(removes ? "DELETE" : "POST", PATH, { timeout: TIMEOUT_MS })).items;
-      toast(removes ? "Sample catalogue removed." : "Sample catalogue loaded.");
+      const status = await api(removes ? "DELETE" : "POST", PATH, { timeout: TIMEOUT_MS });
+      this.#count = status.items;
+      if (status.closed) toast("Sample catalogue removed. Your shop is closed until you open it.");
+      else toast(removes ? "Sample catalogue removed." : "Sample catalogue loaded.");
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       setChildren(this.problem, errorNotice(error));
@@ -100,7 +102,8 @@ function confirmRemoval(count) {
     title: "Remove the sample catalogue?",
     text:
       `${plural(count, "item")} will be removed. Your own products stay, and so does any sample ` +
-      "whose picture you have replaced.",
+      "whose picture you have replaced. Any unedited sample of shipping, tax or payment goes too, " +
+      "which can close the shop.",
     confirmLabel: "Remove",
     danger: true,
   });
