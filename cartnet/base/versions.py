@@ -100,6 +100,9 @@ class Capability(NamedTuple):
 FIXED_DECIMAL_POINT: Final = Capability(V15)
 """The number of decimals cannot change while the shop has prices of its own."""
 
+KEPT_PAYMENT: Final = Capability(V15)
+"""An open shop loses its last way to pay only if the same change chooses none."""
+
 HOME_VAT_RATES: Final = Capability(V15)
 """A place in the EU's VAT area that has no tax rates is taxed at the shop's own."""
 

@@ -119,7 +119,7 @@ def main() -> None:
         act_as_proxy(files)
         with running(files) as shop:
             shop.open_shop()
-            shop.change_settings(payment_methods=[])
+            shop.change_settings(payment_methods=[], payment="none")
         for size in sizes:
             with running(files) as shop:
                 place_orders(files, size - shop.staff("page_orders")["total"])

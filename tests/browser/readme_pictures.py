@@ -74,6 +74,7 @@ def main() -> None:
 
         with cluster.operator() as operator:  # The crowd orders without any details.
             cleared = {name: [] for name in ("ask", *SAMPLE_SETTINGS)}
+            cleared |= {"payment": "none"}
             operator.call("change_settings", {"expected_version": 1, **cleared})
         page.goto("/operator#overview")
         wait_until_loaded(page)

@@ -136,6 +136,8 @@ class SettingsHandlers(Listener):
                 context, rules.awaits_opening
             ):
                 opening.check_first_opening(settings, changes)
+            if versions.KEPT_PAYMENT.is_available(self._dispatcher.store.version):
+                opening.check_last_payment(before, settings, changes)
         values = upgrade.to_json_values(replace(settings, version=expected + 1))
         command = SaveSettings(
             None,

@@ -38,8 +38,7 @@ def check_first_opening(settings: Settings, changes: Mapping[str, Any]) -> None:
 
     :param settings: The settings with the changes applied.
     """
-    has_decided = settings.has_unpaid_orders or changes.get("payment") == "none"
-    if not (settings.closed or has_decided):
+    if _is_undecided(settings, changes):
         raise ApiError(
             "bad_request",
             "The shop has no payment method, so anyone could order without paying. Turn"
@@ -47,3 +46,22 @@ def check_first_opening(settings: Settings, changes: Mapping[str, Any]) -> None:
             ' "payment": "none" together with "closed": false.',
             {"field": "payment_methods"},
         )
+
+
+def check_last_payment(
+    before: Settings, after: Settings, changes: Mapping[str, Any]
+) -> None:
+    """Refuse to take an open shop's last way to pay, unless the change chooses none."""
+    if before.has_unpaid_orders and _is_undecided(after, changes):
+        raise ApiError(
+            "bad_request",
+            "This leaves the open shop without a payment method, so anyone could order"
+            ' without paying. Keep one, or send "payment": "none" with this change.',
+            {"field": "payment_methods"},
+        )
+
+
+def _is_undecided(settings: Settings, changes: Mapping[str, Any]) -> bool:
+    """Return whether a shop is open without a way to pay, and without that choice."""
+    has_decided = settings.has_unpaid_orders or changes.get("payment") == "none"
+    return not (settings.closed or has_decided)

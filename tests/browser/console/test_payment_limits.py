@@ -40,7 +40,7 @@ def shop(shop_folders):
 
 @pytest.fixture
 def browsers(chromium, shop):
-    change_settings(shop, {"payment_methods": None})
+    change_settings(shop, {"payment_methods": None, "payment": "none"})
     set_up(shop, GERMANY)
     with open_browsers(chromium, shop.cluster) as browsers:
         yield browsers

@@ -67,7 +67,9 @@ def random_order(market: Market, random: Random, customer: str) -> Any:
 def history() -> Iterator[tuple[list[Any], list[Refund]]]:
     """Provide random orders with their stored documents, and the refunds on the way."""
     market, random = Bookshop(), Random(1)
-    market.change_settings(name="Old name", shipping_methods=[], payment_methods=[])
+    market.change_settings(
+        name="Old name", shipping_methods=[], payment_methods=[], payment="none"
+    )
     orders, refunds = [], []
     for _ in range(40):
         order = random_order(market, random, market.ada)

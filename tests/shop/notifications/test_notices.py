@@ -79,7 +79,7 @@ def test_the_first_save_is_compared_with_the_file_and_reported_once(shop):
 )
 def test_a_change_that_is_undone_at_once_is_still_reported(shop, change):
     shop.change_settings(**change)
-    shop.change_settings(**dict.fromkeys(change))
+    shop.change_settings(**dict.fromkeys(change), payment="none")
     [mail] = shop.mails()
     assert mail.count("DE89") == str(shop.audited()).count("DE89") == 2
 
@@ -92,7 +92,7 @@ def test_the_sample_payment_method_is_reported_only_after_the_first_save(shop):
     shop.change_settings(payment_methods=[SAMPLE_METHOD])
     assert shop.mails() == []
 
-    shop.change_settings(payment_methods=[])
+    shop.change_settings(payment_methods=[], payment="none")
     shop.change_settings(payment_methods=[SAMPLE_METHOD])
     [mail] = shop.mails()
     assert mail.count("changed how customers pay") == 2

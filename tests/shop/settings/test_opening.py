@@ -91,3 +91,11 @@ def test_existing_shop_stays_open(start):
     assert not market.ask("get_shop")["closed"]
     assert market.stock("A") == 100
     assert buy(market)["total"] == 5
+
+
+def test_open_shop_loses_its_last_payment_method_only_by_choice(start):
+    market = start(ShopConfig())
+    market.change_settings(payment_methods=[{"id": "on_delivery"}])
+    with pytest.raises(ApiError, match="without a payment method"):
+        market.change_settings(payment_methods=[])
+    assert not market.change_settings(payment_methods=[], payment="none")["closed"]
