@@ -102,7 +102,7 @@ def at_order_prices(
 
 
 def locate_for_vat(
-    tables: Tables, country: str | None, postcode: str | None, region: str | None = None
+    tables: Tables, country: str | None, postcode: str | None, region: str | None
 ) -> VatPlace | None:
     """Return an address's position in the VAT area, once every process would use it."""
     place = vat_area.locate(country, postcode)
@@ -299,8 +299,11 @@ def _needed_field(
     rates = prices.rates
     matters = False
     if vat_place is not None and rates.country in vat_area.TERRITORIES:
-        if rates.is_listed:  # A rate for the United Kingdom applies in all of it.
-            matters = vat_place.is_inside and follows_vat_area(settings)
+        if rates.is_listed:
+            # A rate for the United Kingdom applies in all of it. Elsewhere, a territory
+            # changes the total only if the tax is added to the prices.
+            is_added = not settings.prices_include_tax
+            matters = is_added and vat_place.is_inside and follows_vat_area(settings)
         else:
             matters = find_fallback(settings, rates.country, rates.region) is not None
     if rates.is_listed and (table := tax_table.current(tables)) is not None:

@@ -168,13 +168,17 @@ def test_goods_at_0_percent_within_the_area_are_no_export(shop):
         assert (invoice["untaxed_note"], categories(invoice)) == ("Exempt", {"E"})
 
 
-def test_a_quote_needs_a_postcode_only_where_it_can_matter(shop):
+@pytest.mark.parametrize(
+    ("is_gross", "home"), [(True, None), (False, "address.postcode")]
+)
+def test_a_quote_needs_a_postcode_only_where_it_can_matter(shop, is_gross, home):
+    shop.change_settings(prices_include_tax=is_gross)
     shop.ask("add_to_cart", shop.ada, item="mug", quantity=1)
     needs = [
         shop.ask("quote", shop.ada, address={"country": country})["needs"]
         for country in ("DE", "AT", "ES", "GB", "CH")
     ]
-    assert needs == ["address.postcode", None, *2 * ["address.postcode"], None]
+    assert needs == [home, None, "address.postcode", "address.postcode", None]
 
 
 def test_staff_orders_get_the_home_rates(shop):
