@@ -55,7 +55,8 @@ const BY_REASON = {
 /** Return the argument that an error refers to, such as `address.postcode`, or null. */
 export function fieldOf(error) {
   // An error about an invalid contact field may name it only in its message.
-  return error.details.field ?? /^contact\.\w+/.exec(error.message)?.[0] ?? null;
+  const named = /^contact\.\w+/;
+  return error.details.field ?? named.exec(error.message)?.[0] ?? null;
 }
 
 /** Return the message for an error's reason, or undefined if it has no message of its own. */
