@@ -15,7 +15,8 @@ IMPORT = re.compile(r'\b(?:from |import |import\(\s*)"(\.[^"]+)"')
 OPERATOR_LAYERS = (
     (".",),
     ("new_order", "order_changes"),
-    ("accounts", "apps", "books", "settings"),
+    ("accounts", "apps", "settings"),
+    ("books",),
     ("orders", "sales", "setup", "shipping"),
     ("product_reviews", "products"),
     ("arranging", "cluster", "imports", "personal_text", "preorders", "withdrawals"),

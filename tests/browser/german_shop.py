@@ -10,8 +10,9 @@ from playwright.sync_api import Browser, Locator, Page, expect
 
 from tests.browser.browsers import UNREPLICATED, Browsers, ShopHelper, open_browsers
 from tests.browser.operator_page import dialog
-from tests.browser.order_pages import click_action
+from tests.browser.order_pages import click_action, fetch_order
 from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 from tests.system.surroundings import ShopFolders
 
 SETTINGS = {
@@ -101,3 +102,13 @@ def confirm(modal: Locator, label: str) -> None:
     """Submit a dialog, and wait until it has closed."""
     modal.get_by_role("button", name=label, exact=True).click()
     expect(modal).to_have_count(0)
+
+
+def numbered(shop: ShopHelper, order: Any) -> list[Any]:
+    """Wait until all of an order's documents are numbered, and list them."""
+
+    def documents() -> list[Any]:
+        listed = fetch_order(shop, order)["documents"]
+        return listed if all("date" in each for each in listed) else []
+
+    return eventually(documents, "the order's documents are numbered")

@@ -14,6 +14,7 @@ Read in this order::
     handlers.py   the groups' handlers for the internal calls
     records.py    makes the internal calls from any process
     transfer_qr.py  the QR code for a bank transfer in euros
+    move_target.py  checks the order to which a payment is moved
     routes.py     a balancer's routes for the public calls
     stripe/       talks to Stripe
 """

@@ -182,10 +182,10 @@ CREATE_ORDER: Final = Call(
     "staff",
     "Enter an order for a buyer. It needs an idempotency key. For 24 hours, your"
     " retry returns the same outcome, or `conflict` if the arguments differ or the"
-    " order's shard was declared lost. The order belongs to a new guest, even if the"
-    " buyer has an account. The setting `guests` and the limits on unpaid orders do"
-    " not apply. The buyer of an unpaid order gets at least a day to pay. A line's"
-    " `price`, a discount without a code, `shipping_price` and `paid`"
+    " order's shard was declared lost. The order always belongs to a new guest."
+    " The setting `guests` and the limits on unpaid orders do"
+    " not apply. An unpaid order gets a day to be paid. A line's `price`, a discount"
+    " without a code, `shipping_price` and `paid`"
     " also need the right `payments`",
     PlacedOrder,
     right="orders",

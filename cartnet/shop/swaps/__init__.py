@@ -15,6 +15,7 @@ Read in this order::
     machine.py     applies each of the shard's two commands only once
     messages.py    builds the commands that pass between the two groups
     saga.py        a swap's next step, and its outcome
+    shipping.py    checks that the new items suit the order's shipping
     handlers.py    begins a swap, and waits for its saga
     routes.py      checks the rights, and finds the order's shard
 """

@@ -21,28 +21,18 @@ from tests.browser.german_shop import (
     browsers,
     card,
     confirm,
+    numbered,
     place_order,
     shop,
 )
 from tests.browser.operator_page import dialog, log_in_operator, open_page
-from tests.browser.order_pages import download, fetch_order, open_order, private_link
+from tests.browser.order_pages import download, open_order, private_link
 from tests.browser.shops import change_settings
 from tests.browser.storefront.steps import account_page
-from tests.system.conditions import eventually
 
 ALL_TIME = "books?since=2000-01-01&until=2999-12-31"
 
 __all__ = ["browsers", "shop"]
-
-
-def numbered(shop: ShopHelper, order: Any) -> list[Any]:
-    """Wait until all of an order's documents are numbered, and list them."""
-
-    def documents() -> list[Any]:
-        listed = fetch_order(shop, order)["documents"]
-        return listed if all("date" in each for each in listed) else []
-
-    return eventually(documents, "the order's documents are numbered")
 
 
 def paid_order(shop: ShopHelper) -> Any:

@@ -12,10 +12,10 @@ from tests.browser.german_shop import (
     both_engines,
     browsers,
     card,
+    numbered,
     shop,
 )
 from tests.browser.operator_page import open_page
-from tests.browser.orders.test_books import numbered
 from tests.browser.settings_page import change
 
 __all__ = ["browsers", "shop"]
