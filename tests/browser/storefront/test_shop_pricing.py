@@ -116,6 +116,19 @@ def test_phone_shows_the_total_first(browsers: Browsers, germany: ShopHelper) ->
     expect(total).to_be_hidden()
 
 
+@pytest.mark.parametrize("is_gross", [True, False])
+def test_heligoland_pays_no_vat(browsers, germany, is_gross) -> None:
+    change_settings(germany, {"prices_include_tax": is_gross})
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+
+    fill_address(page, {**BERLIN, "postcode": "27498"})
+
+    expect_totals(page, {"Subtotal": "€68.50", "Shipping": "€5.90", "Total": "€74.40"})
+    page.get_by_role("button", name="Place order for €74.40").click()
+    order = shown_order(page, germany)
+    assert (order["total"], order["tax_place"]) == (7440, "Heligoland")
+
+
 def test_german_order(browsers: Browsers, germany: ShopHelper) -> None:
     """Two tax rates are included in the prices, and shipping is taxed like the goods.
 

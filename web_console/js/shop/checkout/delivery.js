@@ -1,6 +1,6 @@
 // The checkout's section for delivery: shipping or pickup, the addresses and the shipping method.
 
-import { OTHER_COUNTRIES } from "../../../generated/constants.js";
+import { OTHER_COUNTRIES, VAT_TERRITORIES } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
 import { isolateText } from "../../lib/format.js";
 import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
@@ -181,7 +181,11 @@ export function deliverySection(settings, draft, countries, earlier, setPhone) {
     /** The arguments for the quote. */
     get choices() {
       const { country, region } = hasAddress ? address.value : {};
-      const postcode = isTaxedByPostcode ? address.finishedPostcode : undefined;
+      const typed = address.finishedPostcode;
+      // A territory outside the VAT area changes the included tax, although not the total.
+      const prefixes = Object.keys(VAT_TERRITORIES[country] ?? {});
+      const matters = isTaxedByPostcode || prefixes.some((prefix) => typed?.startsWith(prefix));
+      const postcode = matters ? typed : undefined;
       return {
         address: country ? { country, region, postcode } : undefined,
         shipping_method: wantedMethod(),
