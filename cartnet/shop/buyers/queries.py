@@ -32,6 +32,7 @@ from cartnet.shop.orders.tables import (
     IS_TEST_PAYMENT,
     PAYMENT_METHOD,
     OrderRow,
+    trial_column,
 )
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
@@ -59,7 +60,7 @@ ORDER BY placed_at DESC, log_index DESC LIMIT ?"""
 _IS_PAID: Final = f"""status IS NULL AND COALESCE(
   (SELECT CASE WHEN {IS_TEST_ORDER} OR {IS_TEST_PAYMENT} THEN FALSE ELSE TRUE END
     FROM payments AS p WHERE p.log_index = orders.log_index),
-  is_trial = 0 AND {PAYMENT_METHOD} IS NULL)"""
+  {{is_trial}} = 0 AND {PAYMENT_METHOD} IS NULL)"""
 
 _SOURCE: Final = f"""placed_at, log_index, contact, found_by, CASE
   WHEN delivery IN ('shipped', 'returned') OR {_IS_PAID} THEN 2
@@ -156,8 +157,9 @@ def _list_matches(
     own_id = group.group_id(tables) or ""
     indexes, end = slices.read(tables, [], {"TRUE": may_mention(search.text)}, before)
     among = padded(indexes or [0])
+    source = _SOURCE.format(is_trial=trial_column(tables))
     tables.cursor.execute(
-        f"SELECT {_SOURCE}, buyer_email FROM orders"
+        f"SELECT {source}, buyer_email FROM orders"
         f" WHERE log_index IN ({', '.join('?' * len(among))})",
         among,
     )
@@ -183,10 +185,9 @@ def list_orders(tables: Tables, args: calls.BuyerOrdersArgs) -> BuyerOrders:
     own_id, after, search = group.group_id(tables) or "", args.after, _Search(args.text)
     orders: list[BuyerOrder] = []
     sources, last_matches, size, is_full = defaultdict(list), {}, 0, False
+    sql = _OF_BUYER.format(is_trial=trial_column(tables))
     for email in args.emails:
-        tables.cursor.execute(
-            _OF_BUYER, (email, *after, _ORDERS_PER_READ - len(orders))
-        )
+        tables.cursor.execute(sql, (email, *after, _ORDERS_PER_READ - len(orders)))
         rows = tables.cursor.fetchall()
         for at, index, encoded, found_by, trust, code, decimals, spent in rows:
             row = OrderRow(index, "", "", currency=code, decimals=decimals)

@@ -13,7 +13,12 @@ import msgspec
 from cartnet.replication.objects.tables import padded
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.responses import decode_entry, stored_currency
-from cartnet.shop.orders.tables import IS_TEST_ORDER, IS_TEST_PAYMENT, OrderRow
+from cartnet.shop.orders.tables import (
+    IS_TEST_ORDER,
+    IS_TEST_PAYMENT,
+    OrderRow,
+    trial_column,
+)
 from cartnet.shop.overview.results import BestSeller, MethodSubtotal, TakingsPart
 from cartnet.shop.overview.sold import counts_as_sold
 from cartnet.shop.pricing.order_prices import decode_breakdown
@@ -93,7 +98,8 @@ class _Event(NamedTuple):
 
 def sum_takings(tables: Tables, today: int, after: tuple[int, int, int]) -> TakingsPart:
     """Add up one batch of events. See ``SumTakingsArgs`` for the arguments."""
-    tables.cursor.execute(_EVENTS, (after[0], *after, EVENTS_PER_PART))
+    sql = _EVENTS.format(is_trial=trial_column(tables))
+    tables.cursor.execute(sql, (after[0], *after, EVENTS_PER_PART))
     events, lines, end = [], 0, None
     for count, event in enumerate(map(_Event._make, tables.cursor.fetchall()), 1):
         events.append(event)

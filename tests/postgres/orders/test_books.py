@@ -26,7 +26,7 @@ from tests.postgres.whole_process import (
     until,
     write_invoices,
 )
-from tests.shop.books.bookshop import GERMANY
+from tests.shop.books.bookshop import ADDRESS, GERMANY
 
 
 class JobTests(DatabaseTestCase):
@@ -59,6 +59,23 @@ class JobTests(DatabaseTestCase):
         await shop.staff("change_settings", expected_version=0, **GERMANY)
         await shop.staff("put_item", item="A", name="Mug", price=1990, stock=1_000)
         return shop
+
+    async def test_trial_order_stays_out_of_the_books_and_the_figures(self) -> None:
+        shop = await self.open_shop()
+        link = await shop.staff("create_trial_link")
+        guest = (await shop.ask("create_guest", None))["session"]
+        await shop.ask("add_to_cart", guest, item="A", quantity=1)
+        buyer = {"address": ADDRESS, "contact": {"email": "ada@example.com"}}
+        trial = await shop.ask("checkout", guest, trial=link["trial"], **buyer)
+        real = await shop.buy()
+        for order, number in (trial, "TEST-1"), (real, "INV-1"):
+            (invoice,) = await shop.documents(await shop.pay(order))
+            self.assertEqual(invoice["number"], number)
+
+        (sales,) = (await shop.staff("get_overview", days=2))["sales"]
+        self.assertEqual(sum(day["amount"] for day in sales["days"]), real["total"])
+        (seller,) = (await shop.staff("get_takings", days=2))["best_sellers"]
+        self.assertEqual(seller["units"], 3)
 
     async def test_two_jobs_number_concurrent_payments_and_refunds(self) -> None:
         processes = [await self.open_shop(), await self.start()]

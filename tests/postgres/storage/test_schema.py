@@ -84,6 +84,20 @@ def test_migration_is_backwards_compatible(
         assert versions_now == [(versions.NEWEST,)]
 
 
+@pytest.mark.standard
+def test_migration_turns_withdrawal_holds_on(connection: Any) -> None:
+    connection.execute("ALTER TABLE it.settings DROP COLUMN withdrawal_holds")
+    connection.execute("UPDATE it.machine SET version = %s", [versions.V14])
+    connection.execute(
+        "INSERT INTO it.settings (id, version, settings) VALUES (1, 1, '{}')"
+    )
+
+    schema.create(TOPOLOGY, connection)
+
+    holds = connection.execute("SELECT withdrawal_holds FROM it.settings").fetchall()
+    assert holds == [(1,)]
+
+
 def test_shop_that_has_shut_out_this_release_is_refused(
     connection: psycopg.Connection[Any],
 ) -> None:
