@@ -222,7 +222,7 @@ class CancelOrderArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
     to_cart: Flag | None = None
     unless: _States | None = None
-    returned: Annotated[Flag, Omittable(versions.V15)] = False
+    returned: Annotated[Flag | None, Omittable(versions.V15)] = None
 
 
 class ShipOrderArgs(Arguments, frozen=True):

@@ -151,7 +151,8 @@ class OrderHandlers:
         """Cancel an order, but a shipped one only if its goods have come back."""
         args, version = context.args, self._dispatcher.store.version
         is_checked = versions.CHECKED_ORDER_CHANGES.is_available(version)
-        if is_checked and args.by and not args.returned:
+        # The previous release's balancers cannot send `returned`. Ours always do.
+        if is_checked and args.by and args.returned is False:
             guarded = replace(args, unless=(*(args.unless or ()), UNRETURNED))
             context = replace(context, args=guarded)
         return await self._change_order(context)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
@@ -113,7 +114,8 @@ class OrderRoutes:
         if not context.args.to_cart and (
             is_inventory_session or await self._has_right(context)
         ):
-            return await self._forward(context)
+            args = replace(context.args, returned=bool(context.args.returned))
+            return await self._forward(replace(context, args=args))
         shard = self._forwarder.shard_of(context.request)
         return await self._forwarder.forward(context, shard, write=True)
 

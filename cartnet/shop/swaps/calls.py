@@ -79,7 +79,7 @@ class SwapItemsArgs(Arguments, frozen=True):
     any_price: Flag = False
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
-    any_shipping: Annotated[Flag, Omittable(versions.V15)] = False
+    any_shipping: Annotated[Flag | None, Omittable(versions.V15)] = None
 
     def __post_init__(self) -> None:
         _check_swaps(self.swaps)

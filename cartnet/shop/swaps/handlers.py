@@ -84,7 +84,8 @@ class SwapHandlers:
         if not store.atomic_checkout:
             await self._proposer.find_item(context, ANY_ITEM, _inventory_down)
         is_checked = versions.CHECKED_ORDER_CHANGES.is_available(store.version)
-        if is_checked and not context.args.any_shipping:
+        # The previous release's balancers cannot send `any_shipping`. Ours always do.
+        if is_checked and context.args.any_shipping is False:
             refusal = await self._check_shipping(context, command)
             # An earlier attempt with this key may have changed the order meanwhile.
             if refusal and not await self._proposer.known_result(
@@ -134,7 +135,7 @@ def require_key(context: RequestContext) -> str:
 
 def _build_command(context: RequestContext[SwapItemsArgs]) -> BeginSwap:
     # An older leader never gets `any_shipping`, and must compute the same hash.
-    args = replace(context.args, any_shipping=False)
+    args = replace(context.args, any_shipping=None)
     return BeginSwap(
         session=None,
         key=require_key(context),

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from cartnet.base.errors import ApiError
 from cartnet.shop.swaps.calls import SWAP_ITEMS
 from cartnet.shop.swaps.handlers import require_key
@@ -34,4 +36,6 @@ class SwapRoutes:
                 "Swapping for an item at another price needs the right `payments`.",
             )
         shard = await self._ids.of_order(context.args.order, context.deadline)
+        args = replace(context.args, any_shipping=bool(context.args.any_shipping))
+        context = replace(context, args=args)
         return await self._routes.forwarder.forward_as_staff(context, shard, staff.user)

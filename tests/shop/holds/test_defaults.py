@@ -104,3 +104,11 @@ def test_a_return_is_recorded_during_a_rolling_upgrade(args):
 
     assert order["delivery"] == "returned"
     shop.market.stop()
+
+
+def test_a_return_is_recorded_through_a_web_server_of_the_previous_release(shop):
+    order = shop.do(shop.shipped())
+
+    shop.do(shop.tell_own_shard(order, "cancel_order", by="operator"))
+
+    assert shop.do(shop.get(order))["delivery"] == "returned"

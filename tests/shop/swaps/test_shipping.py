@@ -43,3 +43,14 @@ def test_a_retry_is_not_judged_by_the_lines_that_it_has_swapped(shop):
     swapped = shop.swap(order, key="once")
 
     assert shop.swap(order, key="once") == swapped
+
+
+def test_a_web_server_of_the_previous_release_cannot_accept_and_need_not(shop):
+    shop.put("sofa", shipping_class="bulky")
+    shop.change_settings(shipping_methods=[LETTER | {"excluded_classes": ["bulky"]}])
+    order = shop.paid()
+    args = {"order": order["id"], "swaps": [units(to="sofa")], "by": "operator"}
+
+    shop.wait(shop.shards["s1"].call("swap_items", args, key="k", resend=True))
+
+    assert quantities(shop.get(order)) == {"sofa": 1}
