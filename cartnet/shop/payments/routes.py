@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
@@ -181,14 +180,10 @@ class PaymentRoutes:
         """Close a refund, but only if the order that takes its payment is paid."""
         args, deadline = context.args, context.deadline
         await self._rights.require(context.request.session, "payments", deadline)
-        await self._settings.get()
-        if versions.CHECKED_ORDER_CHANGES.is_available(
-            self._settings.inventory_version
-        ):
-            order = await self._records.find_order(args.order)
-            if order and move_target.needs_check(order, args.to):
-                shards = await self._forwarder.shards.all(deadline)
-                await move_target.check_target(shards, args.to, deadline)
+        order = await self._records.find_order(args.order)
+        if order and move_target.needs_check(order, args.to):
+            shards = await self._forwarder.shards.all(deadline)
+            await move_target.check_target(shards, args.to, deadline)
         return await self._move_payment(context)
 
     async def _get_stripe_status(self, context: RequestContext) -> StripeStatus:
