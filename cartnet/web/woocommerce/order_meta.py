@@ -34,6 +34,11 @@ _SOURCE_KEYS: Final = (
 )
 """The keys of an order's source. Their ids count down from the last but two."""
 
+_TEST_KEY: Final = "test_order"
+"""Its entry ends if the order becomes real, so it has the id below the source's."""
+
+_TEST_POSITION: Final = LAST_POSITION - 2 - len(_SOURCE_KEYS)
+
 
 class _Entry(msgspec.Struct):
     id: Any = None
@@ -54,6 +59,8 @@ def meta_data(order: Order) -> list[dict[str, Any]]:
     for offset, (key, value) in enumerate(_source_values(order).items(), 2):
         if values.get(key) is None:
             entries.append((LAST_POSITION - offset, (key, value)))
+    if values.get(_TEST_KEY) is None:
+        entries.append((_TEST_POSITION, (_TEST_KEY, _test_mark(order))))
     if values.get(_PREORDER_KEY) is None:
         entries.append((LAST_POSITION - 1, (_PREORDER_KEY, date_from_swap)))
     if values.get(_HOLDS_KEY) is None:
@@ -78,6 +85,10 @@ def _source_type(source: Source) -> str:
     if source.medium or source.campaign:
         return "utm"
     return "organic" if source.name in SEARCH_ENGINES else "referral"
+
+
+def _test_mark(order: Order) -> str | None:
+    return "yes" if order.test else None
 
 
 def _list_holds(order: Order) -> str | None:
@@ -118,6 +129,8 @@ def changed_meta(request: AppRequest, order: Order) -> tuple[tuple[str, str], ..
     own, stored = _own_values(order), order.meta or {}
     if stored.get(_HOLDS_KEY, DELETED_META) == DELETED_META:
         own[_HOLDS_KEY] = _list_holds(order)
+    if stored.get(_TEST_KEY, DELETED_META) == DELETED_META:
+        own[_TEST_KEY] = _test_mark(order)
     source = _source_values(order)
     changes = {}
     for key, value in _written_values(request, order).items():
