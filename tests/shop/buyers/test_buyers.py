@@ -90,8 +90,10 @@ def test_each_buyer_is_listed_once_at_her_last_order(shop, monkeypatch, per_read
 def test_spent_follows_the_file_of_buyers(shop):
     random, log = Random(4), shop.groups["s1"].members["s1r0"]
     for count in range(45):
-        if count in (5, 40):
-            shop.change_settings(payment_methods=[{"id": "stripe"}] * (count == 5))
+        if count == 5:
+            shop.change_settings(payment_methods=[{"id": "stripe"}])
+        elif count == 40:
+            shop.change_settings(payment_methods=[], payment="none")
         order = buy(shop, f"b{count}@example.com", session=shop.ada)
         changes = random_changes(random, order["id"], order["total"])
         for command in changes[: random.randrange(8)]:
