@@ -37,11 +37,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NoReturn
+from typing import TYPE_CHECKING, Final, NoReturn, override
 
 from twisted.application.service import IService, MultiService
 from twisted.python import usage
-from typing_extensions import override
 
 from cartnet import __version__
 from cartnet.base.logs.terminal import (
@@ -240,7 +239,7 @@ def _check_pidfile(path: Path, plan: ProcessPlan) -> None:
     try:
         pid = int(path.read_text("ascii"))
         os.kill(pid, 0)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return  # twistd deals with a file that is missing, stale or invalid.
     name = (*plan.replicas, "console")[0]
     if path.name == f"{name}.pid":

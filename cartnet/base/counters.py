@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from collections import Counter
 
-K = TypeVar("K")
 
-
-def decrement(counter: Counter[K], key: K) -> None:
+def decrement[K](counter: Counter[K], key: K) -> None:
     """Subtract one, and remove the key at zero so that the counter stays small."""
     counter[key] -= 1
     if not counter[key]:

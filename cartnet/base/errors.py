@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Final, Literal, get_args
-
-from typing_extensions import override
+from typing import Any, Final, Literal, get_args, override
 
 Code = Literal[
     "bad_request",

@@ -56,7 +56,7 @@ def current_locale() -> Locale:
 def _locale(tag: str) -> Locale:
     try:
         return Locale.parse(tag, sep="-", resolve_likely_subtags=True)
-    except (ValueError, UnknownLocaleError):
+    except ValueError, UnknownLocaleError:
         # The tag may have been saved under a Babel version that knows other tags.
         return Locale("en")
 
@@ -79,7 +79,7 @@ def ngettext(singular: str, plural: str, count: int) -> str:
 def _translate(key: str, english: str, count: int = 1) -> str:
     try:
         return catalogue_for(_language.get()).messages[key].form_for(count)
-    except (LookupError, ZeroDivisionError):
+    except LookupError, ZeroDivisionError:
         return english
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, override
 
 from twisted.internet.defer import (
     CancelledError,
@@ -13,7 +13,6 @@ from twisted.internet.defer import (
     gatherResults,
 )
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable
@@ -23,11 +22,8 @@ if TYPE_CHECKING:
 
     from cartnet.base.errors import ApiError
 
-T = TypeVar("T")
-U = TypeVar("U")
 
-
-def with_timeout(
+def with_timeout[T](
     clock: IReactorTime,
     seconds: float,
     deferred: Deferred[T],
@@ -50,7 +46,7 @@ def pause(clock: IReactorTime, seconds: float) -> Deferred[None]:
     return paused
 
 
-async def gather(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def gather[T](coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Run coroutines concurrently, and return their results or raise the first error.
 
     Twisted's ``gatherResults`` wraps that error in ``FirstError``, so that its caller
@@ -63,7 +59,7 @@ async def gather(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
         first.subFailure.raiseException()
 
 
-async def gather_pair(
+async def gather_pair[T, U](
     first: Coroutine[Any, Any, T], second: Coroutine[Any, Any, U]
 ) -> tuple[T, U]:
     """Act like :func:`gather`, for two coroutines with different types of result."""
@@ -71,7 +67,7 @@ async def gather_pair(
     return results[0], results[1]
 
 
-def observe(deferred: Deferred[T]) -> Deferred[T]:
+def observe[T](deferred: Deferred[T]) -> Deferred[T]:
     """Return a new Deferred with the same result, leaving ``deferred`` unchanged."""
     observer: Deferred[T] = Deferred()
 

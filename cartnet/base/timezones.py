@@ -17,7 +17,7 @@ def is_installed(name: str) -> bool:
     """Return whether this host has a time zone of that name."""
     try:
         ZoneInfo(name)
-    except (KeyError, ValueError, OSError):
+    except KeyError, ValueError, OSError:
         return False
     return True
 

@@ -20,9 +20,7 @@ import sys
 from collections.abc import Mapping
 from difflib import get_close_matches
 from pathlib import Path
-from typing import Final, NoReturn
-
-from typing_extensions import override
+from typing import Final, NoReturn, override
 
 from cartnet.config.ini_text import first_unprintable, likely_mistake
 from cartnet.replication.cluster.address import split

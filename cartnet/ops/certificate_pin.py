@@ -26,7 +26,7 @@ def start_pinned_tls(connection: socket.socket, endpoint: str) -> ssl.SSLSocket:
             text = file.read_text("latin-1")
             first = text[text.index(ssl.PEM_HEADER) : text.index(ssl.PEM_FOOTER)]
             expected = ssl.PEM_cert_to_DER_cert(first + ssl.PEM_FOOTER)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             raise ToolError(
                 f"{file} cannot be read, or is not a PEM certificate"
             ) from None

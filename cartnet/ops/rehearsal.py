@@ -115,7 +115,7 @@ def read_rehearsal_ids(files: Iterable[Path]) -> tuple[dict[str | None, Path], b
                     owner.read(cursor)["group"]
                 ):
                     ids[None] = path
-        except (dbapi.Error, Damaged, UnicodeDecodeError):
+        except dbapi.Error, Damaged, UnicodeDecodeError:
             has_failed = True  # The replica reports this, and sets the file aside.
     return ids, has_failed
 

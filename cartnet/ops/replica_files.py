@@ -35,7 +35,7 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
         path = configuration.data / f"{name}.db"
         try:
             path.stat()
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             continue
         except OSError as error:
             raise ToolError(

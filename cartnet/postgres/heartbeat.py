@@ -133,7 +133,7 @@ class DatabaseHeartbeat:
             try:
                 # Bypass the limit on writers: a busy process is still ready.
                 await self._pool.run_unlimited(self._beat)
-            except (errors.LockNotAvailable, errors.DeadlockDetected):
+            except errors.LockNotAvailable, errors.DeadlockDetected:
                 pass  # Another process's commit is waiting. The deadline keeps running.
             except (DatabaseLost, Error) as error:
                 self._clear_deadline()

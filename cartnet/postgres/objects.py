@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from functools import cache
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar, override
 
 import msgspec
 from msgspec.structs import replace
-from typing_extensions import override
 
 from cartnet.postgres import backlog_queries
 from cartnet.replication.objects.group import GroupRow

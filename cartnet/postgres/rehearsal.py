@@ -31,7 +31,7 @@ def read_rehearsal_id(connection: Connection[Any]) -> str | None:
     """Return the id of the rehearsal in the database, if any. This blocks."""
     try:
         ((found,),) = connection.execute(_SELECT).fetchall()
-    except (errors.UndefinedTable, errors.UndefinedColumn):
+    except errors.UndefinedTable, errors.UndefinedColumn:
         return None  # It is empty, or an older release wrote it.
     return None if found is None else str(found)
 
@@ -99,7 +99,7 @@ class RehearsalWatcher:
     async def _compare(self, connection: DatabaseConnection) -> None:
         try:
             (((found,),),) = await connection.execute([(_SELECT, ())])
-        except (errors.UndefinedTable, errors.UndefinedColumn):
+        except errors.UndefinedTable, errors.UndefinedColumn:
             return
         self._require_same(is_rehearsal=found is not None)
 

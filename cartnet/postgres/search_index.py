@@ -235,7 +235,7 @@ class DatabaseIndex:
         started_at = self._clock.seconds()
         try:
             return await self._pool.run(job, writes=False)
-        except (DatabaseLost, errors.QueryCanceled):
+        except DatabaseLost, errors.QueryCanceled:
             if self._clock.seconds() - started_at > SEARCH_SECONDS_MAX / 2:
                 raise
         return await self._pool.run(job, writes=False)

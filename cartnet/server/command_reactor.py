@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from signal import SIG_DFL, SIGHUP, SIGINT, SIGTERM, getsignal, signal
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.task import react
@@ -20,10 +20,8 @@ if TYPE_CHECKING:
 STOP_SIGNALS: Final = (SIGINT, SIGTERM, SIGHUP)
 """The signals that stop a command. Twisted itself handles only SIGINT and SIGTERM."""
 
-T = TypeVar("T")
 
-
-def run_reactor(command: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
+def run_reactor[T](command: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
     """Start a reactor, run ``command(reactor)``, and return its result.
 
     :raises KeyboardInterrupt: if a signal stopped the reactor first.

@@ -20,10 +20,9 @@ import json
 import os
 from collections import defaultdict
 from contextlib import closing
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, override
 
 from msgspec.structs import replace
-from typing_extensions import override
 
 from cartnet.base.logs.terminal import warn
 from cartnet.ops.backups.offsite.end_lookup import BucketState, look_up
@@ -248,7 +247,7 @@ def _read_log(path: Path) -> _Log | None:
             row = cursor.execute("SELECT group_id FROM machine").fetchone()
             last_index, _ = journal.last(cursor)
             voters = latest_configuration(cursor).voters
-    except (dbapi.Error, Damaged, OSError, UnicodeDecodeError):
+    except dbapi.Error, Damaged, OSError, UnicodeDecodeError:
         return None  # The replica reports the damage.
     if row is None or not isinstance(row[0], str) or not voters:
         return None  # The group has not been formed yet.

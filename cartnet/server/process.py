@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NoReturn, override
 
 from twisted.application.service import Service
 from twisted.internet.defer import Deferred, maybeDeferred
@@ -16,7 +16,6 @@ from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.protocol import ServerFactory
 from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 import cartnet
 from cartnet.base.errors import ApiError

@@ -33,7 +33,7 @@ def read_refusal(data: Path, shop: str | None) -> Refusal | None:
     """Return the refusal in a data folder, if it is about this shop."""
     try:
         refusal = msgspec.json.decode((data / REFUSAL).read_bytes(), type=Refusal)
-    except (OSError, msgspec.DecodeError):
+    except OSError, msgspec.DecodeError:
         return None
     return refusal if refusal.shop == shop else None
 

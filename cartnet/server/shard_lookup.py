@@ -7,7 +7,7 @@ list.
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from twisted.internet.defer import Deferred
 from twisted.internet.selectreactor import SelectReactor
@@ -29,15 +29,13 @@ if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.topology import Group
 
-T = TypeVar("T")
-
 
 def fetch_shards(configuration: Configuration, name: str) -> list[Group]:
     """Return the shards in the map, or none if no balancer responds. This blocks."""
     return ask_group(configuration, name, configuration.topology.balancers, _fetch)
 
 
-def ask_group(
+def ask_group[T](
     configuration: Configuration,
     name: str,
     group: Group,

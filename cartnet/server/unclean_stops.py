@@ -8,10 +8,9 @@ off-site backup shows that nothing is missing.
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 import msgspec
 from twisted.internet.defer import Deferred, succeed
@@ -15,10 +15,8 @@ from cartnet.shop.notifications.commands import SaveAlarm
 if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
 
-T = TypeVar("T", bound=msgspec.Struct)
 
-
-class AlarmState(Generic[T]):
+class AlarmState[T: msgspec.Struct]:
     """One leader's access to an alarm's state, whose fields all have defaults."""
 
     def __init__(self, store: Store, name: str, kind: type[T]) -> None:

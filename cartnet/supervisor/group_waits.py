@@ -8,9 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from functools import partial
-from typing import TYPE_CHECKING, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.wait_notice import WaitNotice

@@ -6,9 +6,7 @@ raise it by themselves. This release's handlers rely on it, even during an upgra
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX

@@ -8,9 +8,7 @@ from __future__ import annotations
 import socket
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn

@@ -7,10 +7,9 @@ then on, no feature has to wait for them, or leave anything out for their sake.
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 from twisted.internet.defer import Deferred
-from typing_extensions import override
 
 from cartnet import __version__
 from cartnet.base import versions

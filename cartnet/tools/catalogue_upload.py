@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from contextlib import closing, suppress
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
@@ -33,8 +32,6 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.shop.api.call import BoundCall
 
-T = TypeVar("T")
-
 
 class _ShopResponse(msgspec.Struct):
     """The needed fields of the ``get_shop`` response."""
@@ -48,7 +45,7 @@ class _ItemResponse(msgspec.Struct):
     revision: int
 
 
-def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
+def run_blocking[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine without a reactor. It may block, but must never suspend."""
     try:
         coroutine.send(None)
@@ -58,7 +55,7 @@ def run_blocking(coroutine: Coroutine[Any, Any, T]) -> T:
     raise AssertionError("the coroutine has waited")
 
 
-async def call_directly(function: Callable[..., T], *args: object) -> T:
+async def call_directly[T](function: Callable[..., T], *args: object) -> T:
     """Call a function directly, where the server's importer would use a thread."""
     return function(*args)
 

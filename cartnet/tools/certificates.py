@@ -159,7 +159,7 @@ def _certificate(
 ) -> x509.CertificateBuilder:
     """Return a certificate builder with the extensions that strict TLS clients need.
 
-    Python's own client is strict from version 3.13.
+    Python's own client is strict.
     """
     now = datetime.now(UTC)
     return (

@@ -153,7 +153,7 @@ class ConsoleSession:
                 raise _to_api_error(result)
             if is_login:
                 self._session = cast("Any", result)["session"]
-        except (msgspec.MsgspecError, KeyError, TypeError):
+        except msgspec.MsgspecError, KeyError, TypeError:
             raise ConnectionError("the server is not a cartnet console") from None
         return result
 

@@ -69,7 +69,7 @@ def start_tls(
             f"tls_authority: {authority}: {error.strerror}"
         ) from None
     # Verify as the replicas do: an intermediate may be the authority, and the strict
-    # profile of Python 3.13 would reject certificates that they accept.
+    # profile of Python would reject certificates that they accept.
     context.verify_flags = ssl.VERIFY_X509_PARTIAL_CHAIN
     context.check_hostname = False  # Certificates name replicas, not hosts.
     try:
@@ -109,7 +109,7 @@ class LineConnection:
     def send_all(self, calls: Sequence[ShopCall]) -> list[CallResult]:
         ids = range(self._next_id, self._next_id + len(calls))
         self._next_id += len(calls)
-        self._socket.sendall(b"".join(map(_encode_request, ids, calls)))
+        self._socket.sendall(b"".join(map(_encode_request, ids, calls, strict=False)))
         results: dict[int | str | None, CallResult] = {}
         while not all(request_id in results for request_id in ids):
             reply = self._read_reply()

@@ -241,7 +241,7 @@ def _printable(result: CallResult) -> CallResult:
     return result
 
 
-def run_as_operator(
+def run_as_operator[T](
     configuration: Configuration,
     url: str | None,
     password_file: Path | None,

@@ -17,7 +17,7 @@ from pathlib import Path
 from shlex import quote
 from signal import SIG_IGN, SIGINT, signal
 from threading import Thread
-from typing import TYPE_CHECKING, Final, TextIO, TypeVar
+from typing import TYPE_CHECKING, Final, TextIO
 
 from cartnet.ops.errors import INTERRUPTED, ToolError
 from cartnet.tap import GC_THRESHOLD_OBJECTS
@@ -29,10 +29,6 @@ from cartnet.verification.workload.findings import Tally
 if TYPE_CHECKING:
     import argparse
     from collections.abc import Sequence
-
-
-T = TypeVar("T")
-U = TypeVar("U")
 
 
 class UsageError(ToolError):
@@ -155,7 +151,9 @@ def _run_many(
     return INTERRUPTED if interrupted and not status else status
 
 
-def in_processes(work: Callable[[T], U], tasks: Iterable[T], jobs: int) -> Iterator[U]:
+def in_processes[T, U](
+    work: Callable[[T], U], tasks: Iterable[T], jobs: int
+) -> Iterator[U]:
     """Run the tasks in worker processes, and yield results as they complete.
 
     Closing the generator terminates the workers.

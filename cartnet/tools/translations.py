@@ -79,7 +79,7 @@ def update(paths: Sequence[Path]) -> tuple[list[str], list[str]]:
 def _read(path: Path) -> Catalog:
     try:
         locale = Locale.parse(path.name.removesuffix(".po").replace("_", "-"), sep="-")
-    except (ValueError, UnknownLocaleError):
+    except ValueError, UnknownLocaleError:
         locale = None
     if locale is None or path.suffix != ".po":
         raise ToolError(

@@ -142,7 +142,7 @@ def measure(cluster: ProcessCluster, count: int) -> Iterator[Figure]:
     for when, span in failovers.items():
         yield Figure(f"longest order, failover {when}, s", guests.longest(*span))
     edges = [began, *(t for span in failovers.values() for t in span if t > began), inf]
-    longest = max(map(guests.longest, edges[::2], edges[1::2]))
+    longest = max(map(guests.longest, edges[::2], edges[1::2], strict=False))
     yield Figure("longest other order, s", longest, "< 1")
 
 

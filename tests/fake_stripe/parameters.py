@@ -5,11 +5,18 @@ from __future__ import annotations
 import re
 import sys
 from types import UnionType
-from typing import Any, ForwardRef, Literal, NotRequired, Union, get_args, get_origin
+from typing import (
+    Any,
+    ForwardRef,
+    Literal,
+    NotRequired,
+    Union,
+    get_args,
+    get_origin,
+)
 from urllib.parse import parse_qsl
 
 from stripe import RequestOptions
-from typing_extensions import is_typeddict
 
 
 def decode(form: str, kind: type) -> dict[str, Any]:
@@ -36,7 +43,7 @@ def _convert(value: Any, kind: Any, names: dict[str, Any], path: str) -> Any:
     if origin in (Union, UnionType):
         return _convert_union(value, args, names, path)
     if isinstance(value, dict):
-        if is_typeddict(kind):
+        if hasattr(kind, "__required_keys__"):  # A TypedDict, of typing_extensions.
             return _convert_object(value, kind, names, path)
         if origin is list:
             return [_convert(v, args[0], names, f"{path}[]") for v in value.values()]

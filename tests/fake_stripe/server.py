@@ -138,7 +138,7 @@ class FakeStripe:
         try:
             connection.request("POST", "/webhooks/stripe", body, headers)
             return connection.getresponse().status
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             return None
         finally:
             connection.close()

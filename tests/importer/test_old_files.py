@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import override
+
 import pytest
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.importer.writer import CsvExport

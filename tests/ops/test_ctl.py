@@ -7,6 +7,7 @@ import socket
 import tempfile
 from dataclasses import replace
 from pathlib import Path
+from typing import override
 
 from twisted.internet import reactor
 from twisted.internet.address import IPv4Address
@@ -15,7 +16,6 @@ from twisted.internet.task import Clock, deferLater
 from twisted.internet.threads import deferToThread
 from twisted.logger import Logger
 from twisted.trial.unittest import SynchronousTestCase, TestCase
-from typing_extensions import override
 
 from cartnet.config.configuration import Configuration
 from cartnet.ops import ctl

@@ -41,8 +41,6 @@ def open_archive(name: str) -> tarfile.TarFile:
 def extract(name: str, folder: Path) -> None:
     """Unpack the archive ``NAME.tar.xz`` of this package into a folder."""
     with open_archive(name) as archive:
-        # Extraction filters need Python 3.11.4, and Debian 12 has 3.11.2.
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
 
 

@@ -49,7 +49,8 @@ def matches(pattern: str, text: str) -> bool:
 def is_intended(found: Difference, intended: Sequence[Difference] = INTENDED) -> bool:
     """Return whether a difference has been declared."""
     return found.released != NO_RESPONSE and any(
-        all(map(matches, astuple(each), astuple(found))) for each in intended
+        all(map(matches, astuple(each), astuple(found), strict=False))
+        for each in intended
     )
 
 
@@ -76,5 +77,5 @@ def hide_staff(released: Any, today: Any, *, for_customer: bool = False) -> Any:
         case dict(), dict():
             return {k: hide(v, today.get(k)) for k, v in released.items()}
         case list(), list() if len(released) == len(today):
-            return list(map(hide, released, today))
+            return list(map(hide, released, today, strict=False))
     return released

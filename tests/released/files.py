@@ -66,8 +66,6 @@ class Recording:
 def unpack(folder: Path) -> Recording:
     """Unpack the files into a folder, and return the recorded requests."""
     with tarfile.open(ARCHIVE) as archive:
-        # Extraction filters need Python 3.11.4, and Debian 12 has 3.11.2.
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
     recording = json.loads((folder / RECORDING_FILE).read_text("utf-8"))
     questions = tuple(Question(**each) for each in recording["questions"])

@@ -301,7 +301,7 @@ class Player:
                 channel.line.send_text(said)
             else:
                 channel.line.send(said.encode() + b"\n")
-        except (NoResponse, ConnectionError):
+        except NoResponse, ConnectionError:
             return {"closed": None}
         return channel.wait_for_response(said)
 

@@ -16,12 +16,11 @@ import time
 from collections.abc import Iterator
 from datetime import date
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 from uuid import uuid4
 
 import msgspec
 import pytest
-from typing_extensions import override
 
 from cartnet.shop.addresses import countries
 from cartnet.shop.addresses.model import PostalAddress

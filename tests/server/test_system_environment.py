@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import socket
-from typing import Any
+from typing import Any, override
 
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred
 from twisted.internet.error import ConnectionRefusedError as NothingListensError
 from twisted.internet.protocol import Factory, Protocol
 from twisted.trial.unittest import TestCase
-from typing_extensions import override
 
 from cartnet.base.limits import UNACKNOWLEDGED_SECONDS_MAX
 from cartnet.replication.rpc.resolver import HostResolver

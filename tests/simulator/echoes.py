@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 from twisted.application.internet import (
     ClientService,
@@ -19,7 +19,6 @@ from twisted.application.service import MultiService
 from twisted.internet.protocol import Factory, Protocol
 from twisted.internet.task import LoopingCall
 from twisted.protocols.basic import LineOnlyReceiver
-from typing_extensions import override
 
 from cartnet.verification.simulator.world import Host, World
 

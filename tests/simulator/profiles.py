@@ -11,10 +11,8 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 from unittest.mock import patch
-
-from typing_extensions import override
 
 from cartnet.config.shop import Terms
 from cartnet.shop.api import throttle

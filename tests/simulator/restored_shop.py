@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 from cartnet.config.shop import Terms
 from cartnet.replication.storage import digest, journal

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import json
 from collections import Counter, defaultdict
+from typing import override
 
 from twisted.internet.defer import Deferred
-from typing_extensions import override
 
 from cartnet.replication.storage import journal
 from cartnet.verification import table_checks

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import os
 from dataclasses import replace
+from typing import override
 
 import pytest
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.config.shop import Terms

@@ -6,6 +6,7 @@ import os
 import signal
 import sys
 from pathlib import Path
+from typing import override
 
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred, succeed
@@ -13,7 +14,6 @@ from twisted.internet.protocol import ProcessProtocol
 from twisted.internet.task import Clock
 from twisted.logger import Logger, capturedLogs
 from twisted.trial.unittest import SynchronousTestCase, TestCase
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.supervisor import child

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 CONDITION_SECONDS_MAX = 90.0
 """The timeout for any condition. It is generous because the machine may be busy."""
@@ -18,7 +15,7 @@ BACKOFF_FRACTION = 0.05
 """The share of the time waited so far that is added to each pause."""
 
 
-def eventually(
+def eventually[T](
     condition: Callable[[], T | None], description: str, pause: float | None = None
 ) -> T:
     """Poll ``condition`` until its result is true, and return that result.

@@ -19,9 +19,6 @@ from typing import Any
 
 from tests.system.clusters import reserve_ports
 
-NEW_NETWORK = 0x4000_0000
-"""``CLONE_NEWNET``, which Python defines only from 3.12 on."""
-
 EVERY_PACKET = 0x0003
 PACKET_BYTES_MAX = 1 << 17
 ADDRESSES = slice(26, 34)
@@ -122,7 +119,7 @@ def connected(count: int) -> Iterator[SharedNetwork]:
         try:
             try:
                 cable.connect()
-            except (OSError, subprocess.CalledProcessError):
+            except OSError, subprocess.CalledProcessError:
                 if real:
                     continue
                 raise
@@ -147,5 +144,5 @@ def isolated() -> Iterator[Machine]:
 
 def _leave_network() -> None:
     """Move the calling thread into a new, empty network namespace."""
-    if ctypes.CDLL(None, use_errno=True).unshare(NEW_NETWORK):
+    if ctypes.CDLL(None, use_errno=True).unshare(os.CLONE_NEWNET):
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))

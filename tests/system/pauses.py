@@ -79,7 +79,7 @@ def _repeated(visits: Sequence[Visit]) -> Iterator[Callable[[], None]]:
         eventually(
             lambda: (
                 any(each.done() for each in running)
-                or all(map(int.__ge__, counts, goals))
+                or all(map(int.__ge__, counts, goals, strict=False))
             ),
             "every visit has been repeated",
         )

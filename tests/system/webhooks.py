@@ -5,9 +5,7 @@ from __future__ import annotations
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from tests.system.bookkeeping import OPERATOR
 from tests.system.conditions import eventually

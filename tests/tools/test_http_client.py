@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import socket
 from contextlib import closing
-from typing import Any, cast
+from typing import Any, cast, override
 
 import msgspec
 import pytest
@@ -17,7 +17,6 @@ from twisted.python.failure import Failure
 from twisted.trial.unittest import TestCase
 from twisted.web.resource import Resource
 from twisted.web.server import Site
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STAGED_ITEMS_MAX

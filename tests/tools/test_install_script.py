@@ -23,8 +23,8 @@ PROGRAMS = {
     "id": "echo 0",
     "sync": "",
     "systemctl": 'if [ "$1" = is-active ]; then echo "${STATE:-active}"; fi',
-    "python3": """
-        if [ "$1" = -c ]; then echo "${PYTHON:-3.11}"; else cp -r "$VENV/." "$3"; fi
+    "python3.15": """
+        if [ "$1" = -c ]; then [ -z "$NO_PYTHON" ]; else cp -r "$VENV/." "$3"; fi
     """,
 }
 VENV_PROGRAMS = {
@@ -50,7 +50,7 @@ def write_venv(folder: Path, release: str | None) -> None:
     write(folder / "pyvenv.cfg")
     write_programs(folder / "bin", VENV_PROGRAMS)
     if release is not None:
-        packages = folder / "lib/python3.11/site-packages"
+        packages = folder / "lib/python3.15/site-packages"
         write(
             packages / f"cartnet-{release}.dist-info/METADATA", f"Version: {release}\n"
         )
@@ -113,11 +113,10 @@ def host(tmp_path: Path) -> Host:
     return Host(tmp_path)
 
 
-@pytest.mark.parametrize("python", ["3.1", "3.10", "3.15"])
-def test_an_unsupported_python_is_refused(host: Host, python: str) -> None:
-    result = host.install(PYTHON=python)
+def test_a_missing_python_is_reported(host: Host) -> None:
+    result = host.install(NO_PYTHON="yes")
     assert result.returncode == 1
-    assert f"needs Python 3.11 to 3.14, but python3 is {python}." in result.stderr
+    assert "needs python3.15 with its module venv" in result.stderr
     assert (host.linked(), host.suffixes()) == ("cartnet-0.13.0", {"0.13.0"})
 
 
@@ -125,7 +124,7 @@ def test_old_installations_are_removed(host: Host) -> None:
     host.add("0.9.0", built_at=5000)
     (host.add("0.12.0") / "source.sha256").unlink()  # It was built by hand.
     host.add("0.13.0-2")
-    host.upgrade(PYTHON="3.14")
+    host.upgrade()
     assert (host.linked(), host.suffixes()) == (NEW, {"0.13.0", "0.13.0-2", "0.14.0"})
 
 

@@ -173,6 +173,6 @@ def _children(process: int) -> list[Path]:
 def _runs(process: Path) -> bool:
     try:
         state = (process / "stat").read_text().rpartition(")")[2].split()[0]
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
     return state != "Z"

@@ -15,7 +15,7 @@ from collections.abc import Callable
 from contextlib import closing, suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Final
+from typing import Final, override
 
 from twisted.application.service import IService, MultiService
 from twisted.logger import (
@@ -28,7 +28,6 @@ from twisted.logger import (
     globalLogPublisher,
 )
 from twisted.python.components import Componentized
-from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.base.errors import ApiError

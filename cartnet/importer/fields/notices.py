@@ -6,14 +6,12 @@ from bisect import insort
 from collections.abc import Iterable
 from itertools import islice
 from operator import itemgetter
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 import msgspec
 
 from cartnet.base.limits import IMPORT_SHOWN_ITEMS_MAX
 from cartnet.importer.rows.text import quoted
-
-T = TypeVar("T")
 
 _NAMES_SHOWN: Final = 5
 
@@ -64,7 +62,7 @@ class Notice(msgspec.Struct, frozen=True):
     confirm: bool | msgspec.UnsetType = msgspec.UNSET
 
 
-class Sample(Generic[T]):
+class Sample[T]:
     """Counts the rows that have some property, and keeps a value for the first few."""
 
     def __init__(self, size: int = IMPORT_SHOWN_ITEMS_MAX) -> None:

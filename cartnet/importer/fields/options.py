@@ -62,7 +62,10 @@ def with_layout(
         return replace(
             options, header_row=rows[0], columns=maps[0], omit_rows=omitted[0]
         )
-    return replace(options, sheets=tuple(map(SheetChoice, sheets, rows, maps, omitted)))
+    return replace(
+        options,
+        sheets=tuple(map(SheetChoice, sheets, rows, maps, omitted, strict=False)),
+    )
 
 
 def _per_sheet(name: str, values: Sequence[str], sheets: Sequence[str]) -> list[str]:

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.importer.fields.columns.column_names import FIELD_OF, FIELDS
 from cartnet.importer.fields.columns.title_hints import rules_out_price

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import pickle
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from sqlite3 import Connection
-
-V = TypeVar("V")
 
 
 def pack(value: object) -> bytes:
@@ -26,7 +24,7 @@ def create_empty(scratch: Connection, name: str, columns: str) -> None:
     scratch.execute(f"DELETE FROM {name}")  # noqa: S608 (a constant)
 
 
-class DiskList(Generic[V]):
+class DiskList[V]:
     """A list that can be appended to and iterated over.
 
     :param name: the name of its table.
@@ -56,7 +54,7 @@ class DiskList(Generic[V]):
         self._length = 0
 
 
-class DiskMap(Generic[V]):
+class DiskMap[V]:
     """A dictionary with string keys, whose values are never None.
 
     The entry that was used last stays in memory, and is only written when another is

@@ -10,10 +10,9 @@ import re
 from abc import ABC, abstractmethod
 from collections import defaultdict
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base.limits import ITEM_NAME_CHARACTERS_MAX, ITEM_PICTURES_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no

@@ -50,7 +50,7 @@ def hidden_xlsx_rows(data: bytes, sheet: str) -> frozenset[int]:
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as parts:
             xml = _sheet_xml(parts, sheet)
-    except (KeyError, zipfile.BadZipFile):
+    except KeyError, zipfile.BadZipFile:
         return frozenset()
     return frozenset(map(int, _HIDDEN_ROW.findall(xml)))
 

@@ -68,7 +68,7 @@ def parse_encoding(name: str) -> str:
     """
     try:
         codec = codecs.lookup("cp850" if name.upper() == "MS-DOS" else name).name
-    except (LookupError, ValueError):
+    except LookupError, ValueError:
         codec = ""
     if not _CHARACTER_SET.match(codec):
         raise UnreadableFile(

@@ -95,7 +95,7 @@ def _read_content(data: bytes) -> bytes:
     try:
         with zipfile.ZipFile(io.BytesIO(data)) as parts:
             return parts.read("content.xml")
-    except (KeyError, zipfile.BadZipFile):
+    except KeyError, zipfile.BadZipFile:
         return b""
 
 

@@ -29,7 +29,7 @@ class Collector(Protocol[T]):
     def end(self, name: str) -> None: ...
 
 
-def parse_records(
+def parse_records[T](
     chunks: Iterable[str], collector: Collector[T], characters_max: int, document: str
 ) -> Iterator[T]:
     """Yield a document's records. Messages call it by the noun ``document``.

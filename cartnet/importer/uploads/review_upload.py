@@ -135,7 +135,7 @@ def _to_example(review: PlannedReview, product: MatchedProduct) -> ExampleReview
     )
 
 
-def _split(values: Iterable[T]) -> Iterator[tuple[T, ...]]:
+def _split[T](values: Iterable[T]) -> Iterator[tuple[T, ...]]:
     """Split reviews, keys or fingerprints into parts that each fit in one request."""
     part: list[T] = []
     length = delimiters = 0

@@ -278,7 +278,7 @@ def _make_reader(
         parcel.recipient, parcel.postcode = name or None, postcode or None
         flags = _texts(row, patterns)
         if is_voided(tracking, IN_NUMBER) or any(
-            map(is_voided, flags, patterns.values())
+            map(is_voided, flags, patterns.values(), strict=False)
         ):
             parcel.reason = parcel.reason or _VOIDED
         parcel.reason = parcel.reason or explain_error(flags)

@@ -115,7 +115,7 @@ class BackupFolder:
             try:
                 named = datetime.strptime(path.name, _NAME).replace(tzinfo=UTC)
                 stat = path.stat()
-            except (ValueError, FileNotFoundError):
+            except ValueError, FileNotFoundError:
                 continue  # Somebody else's file, or another host has just deleted it.
             key = path, stat.st_mtime, stat.st_size
             made_at = named.timestamp()

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import io
 import math
-from typing import IO, TYPE_CHECKING, Final
-
-from typing_extensions import Buffer, override
+from collections.abc import Buffer
+from typing import IO, TYPE_CHECKING, Final, override
 
 if TYPE_CHECKING:
     from cartnet.base.disk_room import DiskRoom

@@ -218,7 +218,7 @@ def _read_state(path: Path) -> _State | None:
             cursor = connection.cursor()
             cursor.execute("BEGIN")
             return _State(owner.read(cursor), journal.last(cursor))
-    except (Damaged, UnicodeDecodeError):
+    except Damaged, UnicodeDecodeError:
         return None
     except dbapi.Error as error:
         if is_corruption(error) or error.sqlite_errorcode == sqlite3.SQLITE_ERROR:

@@ -141,7 +141,7 @@ class Discovery:
         try:
             reply = await self._clients[group].call_member(name, "members")
             members = msgspec.json.decode(reply, type=MembershipReport)
-        except (ApiError, msgspec.MsgspecError):
+        except ApiError, msgspec.MsgspecError:
             return  # The replica is down, not admitted yet, or too old for this call.
         finally:
             self._queries_in_flight.remove(name)

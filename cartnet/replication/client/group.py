@@ -302,7 +302,7 @@ class GroupClient:
         line = encode_request(request_id, call, args, session=session)
         try:
             reply = await link.send(request_id, line, deadline, is_pinned=True)
-        except (LinkLostError, UnansweredError):
+        except LinkLostError, UnansweredError:
             raise ApiError("timeout", f"{name} did not reply") from None
         if reply.error is not None:
             raise reply.error

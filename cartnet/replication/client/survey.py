@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from enum import Enum
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final, override
 
 from twisted.internet import error
 from twisted.internet.protocol import Factory, Protocol
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
@@ -25,8 +24,6 @@ if TYPE_CHECKING:
 
 _RETRY_SECONDS: Final = 0.25
 _PROBE_SECONDS_MAX: Final = 0.5
-
-T = TypeVar("T")
 
 
 class NoAnswer(Enum):
@@ -47,7 +44,7 @@ def has_answer_or_none_is_slow(replies: Mapping[str, object]) -> bool:
     return has_answer or none_is_slow(replies)
 
 
-async def survey(
+async def survey[T](
     network: Network,
     clock: IReactorTime,
     addresses: Callable[[], Iterable[tuple[str, str]]],

@@ -134,7 +134,7 @@ def count_slots(replica_names: Iterable[str]) -> int:
 def group_of_addresses(name: str, kind: Kind, addresses: tuple[str, ...]) -> Group:
     """Make a group whose replicas are named by their position in ``addresses``."""
     names = replica_names(name, kind, len(addresses))
-    slots = list(map(Member, names, addresses))
+    slots = list(map(Member, names, addresses, strict=False))
     return Group(
         name,
         kind,

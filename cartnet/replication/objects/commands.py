@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar, Generic, NoReturn, TypeVar
+from typing import Any, ClassVar, NoReturn
 
 import msgspec
 
@@ -41,11 +41,8 @@ class RecordClockSkew(Command, frozen=True, tag="note_ahead"):
     by: int
 
 
-C = TypeVar("C")
-
-
-class TimestampedCommand(
-    msgspec.Struct, Generic[C], frozen=True, array_like=True, forbid_unknown_fields=True
+class TimestampedCommand[C](
+    msgspec.Struct, frozen=True, array_like=True, forbid_unknown_fields=True
 ):
     """The payload of a log entry: a command and its leader's clock in Unix seconds."""
 

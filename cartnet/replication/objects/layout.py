@@ -213,8 +213,7 @@ class Table:
 def interned(name: str | int) -> Any:
     """Intern a string such as an item id, so that all carts share one copy of it.
 
-    That makes better use of the CPU cache. ``sys.intern`` is unsuitable, because Python
-    3.12 never frees its strings.
+    That makes better use of the CPU cache. Unlike ``sys.intern``, it takes numbers too.
     """
     return name
 

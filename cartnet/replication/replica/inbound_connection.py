@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import TYPE_CHECKING, Any, Final, Protocol, override
 
 from twisted.internet import protocol
 from twisted.internet.interfaces import (
@@ -18,7 +18,6 @@ from twisted.internet.interfaces import (
     ITCPTransport,
 )
 from twisted.python.failure import Failure
-from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.base.errors import ApiError

@@ -7,12 +7,11 @@ and any other first line is a client's request.
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.protocol import Factory
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (

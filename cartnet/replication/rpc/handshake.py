@@ -212,7 +212,7 @@ class Handshake:
             if self.peer is None:
                 return self._on_hello(line)
             return self._on_proof(line)
-        except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+        except msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
             expected = "a hello" if self.peer is None else "a proof"
             raise HandshakeError(
                 f"expected {expected}, but received {quote_value(line)}"
@@ -306,7 +306,7 @@ def is_supervisor_hello(line: bytes) -> bool:
     """Return whether a line is a hello that claims to come from a supervisor."""
     try:
         return _decode_hello(line).hello.purpose == "supervisor"
-    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+    except msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
         return False
 
 

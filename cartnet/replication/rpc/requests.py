@@ -82,7 +82,7 @@ def decode_request(line: bytes, calls: CallTable) -> Request:
             if not line.isascii():
                 line.decode()
             request = _decode(line)
-        except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+        except msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
             pass
         else:
             if _is_certainly_valid(request, line, calls):

@@ -88,7 +88,7 @@ class HostResolver:
         def resolve() -> None:
             try:
                 found = self._look_up(host)
-            except (OSError, UnicodeError):
+            except OSError, UnicodeError:
                 found = ()
             self._reactor.callFromThread(self._on_result, host, found)
 
@@ -145,7 +145,7 @@ def find_local_hosts(
         while host not in known and not finished.is_set():
             try:
                 own = _own_address(look_up(host))
-            except (OSError, UnicodeError):
+            except OSError, UnicodeError:
                 found = {}
             else:
                 found = {host: own}

@@ -144,7 +144,7 @@ def _extract_id(line: bytes) -> dict[str, Any]:
     """Return a dict with only the object's ``id``, or an empty one if that fails."""
     try:
         return {"id": _decode_id(line).id}
-    except (msgspec.MsgspecError, RecursionError):
+    except msgspec.MsgspecError, RecursionError:
         return {}
 
 

@@ -108,7 +108,7 @@ def _inspect(path: Path, claimant: Owner) -> None:
                 schema.check(cursor)
                 schema.reject_additions(cursor, str(path))
             cursor.execute("ROLLBACK")
-    except (Damaged, UnicodeDecodeError):
+    except Damaged, UnicodeDecodeError:
         return
     except dbapi.Error as error:
         if is_corruption(error) and "not a database" not in str(error):

@@ -16,13 +16,12 @@ from functools import partial
 from pathlib import Path
 from queue import SimpleQueue
 from types import NoneType
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.enterprise import adbapi
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.threads import deferToThreadPool
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 from cartnet.replication.storage.local_files import LocalFiles
 from cartnet.replication.storage.syncs import SyncWatch

@@ -67,7 +67,7 @@ class IncomingSnapshot:
                     sum(map(digest.hasher(table), table_rows))
                     for table, table_rows in _decode(rows)
                 )
-        except (msgspec.MsgspecError, UnicodeEncodeError):
+        except msgspec.MsgspecError, UnicodeEncodeError:
             self._total = None  # Undecodable, so the installation will fail.
 
     def install(

@@ -39,7 +39,7 @@ class LocalFiles:
     def inode(self, path: Path) -> tuple[int, int] | None:
         try:
             status = path.stat()
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             return None
         return status.st_dev, status.st_ino
 

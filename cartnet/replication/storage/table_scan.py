@@ -69,7 +69,7 @@ def _columns(
     cursor.execute(f"SELECT {arrays} FROM ({select})", parameters)  # noqa: S608 (quoted names)
     try:
         columns = [_decode(array) for array in cursor.fetchone()]
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         cursor.execute(select, parameters)
         return list(zip(*cursor.fetchall(), strict=True))
     return columns if columns[0] else []

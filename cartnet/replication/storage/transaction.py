@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 
@@ -145,7 +145,7 @@ class Fence:
             raise Fenced
 
 
-class Job(Generic[T]):
+class Job[T]:
     """One transaction for a :class:`~cartnet.base.environment.Worker` to run.
 
     :ivar sync: whether the commit must be durable before the Deferred fires. Real

@@ -62,7 +62,7 @@ class ClearedByZero:
     """Marks a newer argument for which 0 is an empty value, and shuts nobody out."""
 
 
-def annotated_fields(struct: type, kind: type[T]) -> dict[str, T]:
+def annotated_fields[T](struct: type, kind: type[T]) -> dict[str, T]:
     """Return the annotations of type ``kind`` on a struct's fields, by field name."""
     return {
         name: annotation

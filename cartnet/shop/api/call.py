@@ -4,10 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypeAlias, cast
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Generic,
+    Literal,
+    ParamSpec,
+    TypeAlias,
+    TypeVar,
+    cast,
+)
 
 import msgspec
-from typing_extensions import ParamSpec, TypeVar
 
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
@@ -25,7 +33,6 @@ if TYPE_CHECKING:
 
 A = TypeVar("A", bound=Arguments)
 R = TypeVar("R", default=object)
-R_co = TypeVar("R_co", covariant=True)
 P = ParamSpec("P", default=...)
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
@@ -67,7 +74,7 @@ AuditKind = Literal["staff", "account", "username"]
 
 
 @dataclass(frozen=True, slots=True)
-class BoundCall(Generic[R_co]):
+class BoundCall[R_co]:
     """A call with its arguments, ready for :func:`cartnet.shop.api.sender.send`."""
 
     name: str

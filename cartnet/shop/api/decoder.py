@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, Final, Generic, TypeVar
+from typing import Any, Final
 
 import msgspec
 
@@ -25,14 +25,12 @@ from cartnet.shop.api.arguments import (
 )
 from cartnet.shop.api.field_types import is_valid
 
-A = TypeVar("A", bound=Arguments)
-
 _SECRET_FIELDS: Final = frozenset(
     {"password", "new_password", "reset_token", "access_key", "unsubscribe_token"}
 )
 
 
-class ArgumentDecoder(Generic[A]):
+class ArgumentDecoder[A: Arguments]:
     """Decodes the arguments of one call.
 
     :ivar trusted_fields: The arguments that only the cluster's processes may send.
@@ -65,7 +63,7 @@ class ArgumentDecoder(Generic[A]):
         if BACKSLASH not in line:
             try:
                 decoded: A = self._decode(line)
-            except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+            except msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
                 pass
             else:
                 # Every JSON key is followed by a colon. So if the line has exactly one

@@ -8,9 +8,7 @@ gets merged changes and uses no extra memory.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, ClassVar, Generic, TypeAlias, TypeVar
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Any, ClassVar, TypeAlias, TypeVar, override
 
 from cartnet.base.limits import WATCH_KEEPALIVE_SECONDS
 from cartnet.base.timeouts import with_timeout
@@ -56,7 +54,7 @@ S = TypeVar("S", bound=FeedSubscription)
 T = TypeVar("T")
 
 
-class Feed(ABC, Generic[S]):
+class Feed[S: FeedSubscription](ABC):
     """Keeps a feed's subscriptions, and runs a keep-alive timer while there are any.
 
     :param clock: The real clock, by which subscribers measure the feed's silence.

@@ -89,5 +89,5 @@ class SessionKeepAlive:
                 self._mark_fresh(session, started_at + remaining - self._idle_seconds)
             else:
                 await self._store.propose(ExtendSession(session, seconds))
-        except (ApiError, CancelledError):
+        except ApiError, CancelledError:
             self._fresh_until.pop(session, None)  # The next call tries again.

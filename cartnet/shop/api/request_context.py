@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Generic, NewType, TypeAlias
+from typing import TYPE_CHECKING, Any, Generic, NewType, TypeAlias, TypeVar
 
 import msgspec
-from typing_extensions import TypeVar
 
 if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Caller

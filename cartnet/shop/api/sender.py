@@ -8,7 +8,7 @@ A transport is any function that takes a call's name and arguments, such as
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, Concatenate
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -17,11 +17,8 @@ if TYPE_CHECKING:
 
     from cartnet.shop.api.call import BoundCall
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-async def send(
+async def send[**P, T](
     transport: Callable[Concatenate[str, Any, P], Awaitable[msgspec.Raw | bytes]],
     call: BoundCall[T],
     /,
@@ -32,7 +29,7 @@ async def send(
     return call.decode_response(await send_raw(transport, call, *more, **options))
 
 
-def send_raw(
+def send_raw[**P, T](
     transport: Callable[Concatenate[str, Any, P], T],
     call: BoundCall[object],
     /,

@@ -45,5 +45,5 @@ class SessionUserCache:
             return
         try:
             self.put(token, await self._look_up(context))
-        except (ApiError, CancelledError):
+        except ApiError, CancelledError:
             return

@@ -8,7 +8,7 @@ more is queued.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
@@ -18,10 +18,8 @@ from cartnet.base.errors import ApiError
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
-T = TypeVar("T")
 
-
-class _Waiter(Generic[T]):
+class _Waiter[T]:
     """A caller that is waiting for a read.
 
     :ivar read_deadline: The deadline of the read that it shared.
@@ -33,7 +31,7 @@ class _Waiter(Generic[T]):
         self.result: Deferred[T] = Deferred()
 
 
-class SharedRead(Generic[T]):
+class SharedRead[T]:
     """A read without arguments, sent once for all callers that are waiting.
 
     :param read: Sends the read. Its argument is the deadline.

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any
+from typing import Annotated, Any, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since

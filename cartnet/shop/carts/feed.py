@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, override
 
 import msgspec
 from msgspec.structs import replace
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base.limits import LINE_BYTES_MAX, WATCH_KEEPALIVE_SECONDS
 from cartnet.shop.api.feeds import Feed, FeedSubscription

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.feeds import Feed, FeedSubscription

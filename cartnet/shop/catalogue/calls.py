@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final, Protocol
+from typing import Annotated, Final, Protocol, override
 
 from msgspec import Meta
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.categories import category_path

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN

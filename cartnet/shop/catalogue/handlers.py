@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast, override
 
 from msgspec.structs import replace
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -58,8 +57,6 @@ if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.results import DescribedItem
-
-T = TypeVar("T")
 
 
 class CatalogueHandlers(Listener):
@@ -309,7 +306,7 @@ class CatalogueHandlers(Listener):
         )
 
 
-def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
+def require_initialised[T](query: Callable[[Tables], T]) -> Callable[[Tables], T]:
     """Wrap a query so that it fails until the group has been initialised."""
 
     def read(tables: Tables) -> T:

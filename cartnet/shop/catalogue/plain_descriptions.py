@@ -7,7 +7,7 @@ versions of the Markdown parser must still store the same text.
 from __future__ import annotations
 
 from functools import cache
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
@@ -17,10 +17,10 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.replication.objects.commands import Command
 
-C = TypeVar("C", bound="Command")
 
-
-async def with_plain_descriptions(command: C, environment: Environment) -> C:
+async def with_plain_descriptions[C: "Command"](
+    command: C, environment: Environment
+) -> C:
     """Return ``command`` with a plain-text version of each Markdown description."""
     changes = getattr(command, "items", (command,))
     if not any(map(_lacks_plain_text, changes)):

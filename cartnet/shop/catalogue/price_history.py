@@ -236,7 +236,7 @@ def _sale_periods(
         first, stop = bisect(ends, sale.starts_at), bisect(ends, ends_at)
         price = min(sale.reduce(row.price), row.own_price)
         prices[first:stop] = [price] * (stop - first)
-    yield from map(Period, ends, prices)
+    yield from map(Period, ends, prices, strict=False)
 
 
 def _compact(periods: Iterable[Period], changed_at: int) -> tuple[Period, ...]:

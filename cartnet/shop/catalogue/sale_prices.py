@@ -10,7 +10,7 @@ An item can also have a sale of its own, whose start and end are written to its 
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import TYPE_CHECKING, Annotated, Final, Literal, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Annotated, Final, Literal, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
 
-C = TypeVar("C", bound=ItemChange)
 
 SaleState = Literal["scheduled", "running", "ended"]
 
@@ -195,7 +194,7 @@ def reduced(row: ItemRow, schedule: Schedule) -> ItemRow:
     return replace(row, price=price, compare_at_price=usual or None)
 
 
-def resolve(tables: Tables, old: ItemRow | None, change: C) -> C:
+def resolve[C: ItemChange](tables: Tables, old: ItemRow | None, change: C) -> C:
     """Return a change with the prices to store, and without ``regular_price``.
 
     A program that writes back an item that it has read during a sale must not make the

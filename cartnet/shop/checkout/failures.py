@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final, Generic, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from twisted.internet.defer import CancelledError
 
@@ -55,8 +55,6 @@ _STRIPE_FAILS: Final = (
     " run cartnet doctor. The log quotes the errors."
 )
 
-K = TypeVar("K")
-
 
 @dataclass
 class _Streak:
@@ -94,7 +92,7 @@ class _Streak:
             self.samples = len(self.customers)
 
 
-class _Streaks(Generic[K]):
+class _Streaks[K]:
     """Decides, for each key, when its failures become a problem and when that ends."""
 
     def __init__(self, clock: IReactorTime) -> None:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, ClassVar, Final, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Final, TypeVar, override
 
 from twisted.internet.defer import CancelledError, Deferred
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause, with_timeout

@@ -12,9 +12,7 @@ null.
 
 from __future__ import annotations
 
-from typing import Annotated, Any, ClassVar
-
-from typing_extensions import override
+from typing import Annotated, Any, ClassVar, override
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 import msgspec
 from twisted.internet.defer import CancelledError
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 import treq
 from twisted.internet.defer import CancelledError, Deferred
@@ -11,7 +11,6 @@ from twisted.internet.defer import TimeoutError as TimedOut
 from twisted.internet.error import ConnectingCancelledError
 from twisted.internet.protocol import Protocol, connectionDone
 from twisted.web.client import Agent, HTTPConnectionPool
-from typing_extensions import override
 
 import cartnet
 from cartnet.shop.notifications.errors import describe_error

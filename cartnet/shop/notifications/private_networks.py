@@ -22,7 +22,7 @@ _NAT64: Final = ip_network("64:ff9b::/96")
 _GLOBAL_UNICAST: Final = ip_network("2000::/3")
 
 _ALSO_PRIVATE: Final = (
-    # Python before 3.11.10 treats most of this network as public.
+    # Python treats two addresses of this network as public.
     ip_network("192.0.0.0/24"),
     ip_network("168.63.129.16/32"),  # On Azure, this is the virtual machine's host.
 )

@@ -8,7 +8,7 @@ import hmac
 import re
 from datetime import UTC
 from email.utils import parsedate_to_datetime
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 from urllib.parse import unquote_to_bytes
 
 import msgspec
@@ -16,7 +16,6 @@ import treq
 from twisted.internet.defer import CancelledError
 from twisted.internet.protocol import Protocol
 from twisted.web.client import Agent, HTTPConnectionPool
-from typing_extensions import override
 
 import cartnet
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
@@ -153,7 +152,7 @@ def retry_after_seconds(header: str, now: float) -> float:
         return float(header)
     try:
         date = parsedate_to_datetime(header)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return 0.0
     return max(0.0, date.replace(tzinfo=date.tzinfo or UTC).timestamp() - now)
 

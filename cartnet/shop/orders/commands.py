@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import Annotated, Any
+from typing import Annotated, Any, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS

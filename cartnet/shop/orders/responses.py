@@ -168,7 +168,9 @@ def _with_breakdown(order: Order, breakdown: Breakdown) -> Order:
     classes = breakdown.tax_classes or repeat(None)
     return replace(
         order,
-        lines=tuple(map(_with_charge, order.lines, breakdown.lines, classes)),
+        lines=tuple(
+            map(_with_charge, order.lines, breakdown.lines, classes, strict=False)
+        ),
         discount=breakdown.discount,
         discount_code=breakdown.discount_code,
         shipping_method=breakdown.shipping_method,

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import Any
-
-from typing_extensions import override
+from typing import Any, override
 
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock

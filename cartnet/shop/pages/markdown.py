@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import re
 from html import escape
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 from markdown_it import MarkdownIt
-from typing_extensions import override
 
 if TYPE_CHECKING:
     from markdown_it.token import Token

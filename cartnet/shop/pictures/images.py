@@ -151,7 +151,7 @@ def _decode(data: bytes, extension: str, at_least: int = 0) -> Image.Image | Non
         if at_least:
             image.draft(None, (at_least, at_least))
         image.load()
-    except (Image.DecompressionBombError, Image.DecompressionBombWarning):
+    except Image.DecompressionBombError, Image.DecompressionBombWarning:
         raise RefusedPicture(_TOO_MANY_PIXELS) from None
     except MemoryError:
         raise

@@ -250,7 +250,7 @@ def _unreadable(cause: ApiError) -> ApiError:
     )
 
 
-async def _ask(
+async def _ask[T](
     members: Iterable[str],
     request: Callable[[str], Coroutine[Any, Any, T]],
     is_enough: Callable[[dict[str, T]], bool] = lambda _: False,

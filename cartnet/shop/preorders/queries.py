@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -37,7 +37,6 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
 
-R = TypeVar("R", OrderEventRow, RefundRow)
 
 PREORDERS_PER_PAGE_MAX: Final = 200
 """The limit in `list_preorders` on each of orders, ordered items and due items."""
@@ -231,7 +230,7 @@ class _Histories:
                 )
 
 
-def _select_by_order(
+def _select_by_order[R: (OrderEventRow, RefundRow)](
     tables: Tables, kind: type[R], of_one_order: str, orders: list[OrderRow]
 ) -> defaultdict[int, list[R]]:
     """Select the rows of several orders, given the SQL condition for those of one."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
@@ -36,7 +36,6 @@ if TYPE_CHECKING:
     CallFor = Callable[[str], BoundCall[object]]
     """Builds the call that changes the order with a given id."""
 
-T = TypeVar("T")
 
 _CALLS_AT_ONCE: Final = 16
 _POLL_SECONDS: Final = 0.1
@@ -237,7 +236,7 @@ def _fill_oldest(waiting: list[WaitingOrder], units: int) -> set[str]:
     return filled
 
 
-async def _gather_changes(steps: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
+async def _gather_changes[T](steps: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
     """Run steps that change orders, and report any failure as ``timeout``."""
     try:
         return await gather(steps)

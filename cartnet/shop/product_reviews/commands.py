@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import Any
+from typing import Any, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import KeyedCommand

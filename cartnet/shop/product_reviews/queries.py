@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from hashlib import sha256
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Final, cast
 
 import msgspec
 from msgspec.structs import asdict
@@ -50,8 +50,6 @@ _LISTED_STATUSES: Final = ("pending", "published", "hidden")
 
 _PAGE_BYTES_MAX: Final = LINE_BYTES_MAX // 2
 """The size of a page of one order's reviews. All of them might not fit in one line."""
-
-T = TypeVar("T")
 
 
 def digest_of(*identity: object) -> str:
@@ -234,7 +232,7 @@ def _with_reviews(
     return [(item, tables.get(ProductReviewRow, digests[item.item])) for item in items]
 
 
-def _fit_in_page(entries: Sequence[T]) -> tuple[T, ...]:
+def _fit_in_page[T](entries: Sequence[T]) -> tuple[T, ...]:
     """Return as many of the first entries as fit in one response."""
     sizes = accumulate(len(msgspec.json.encode(each)) for each in entries)
     return tuple(entries[: bisect_right(list(sizes), _PAGE_BYTES_MAX)])

@@ -62,7 +62,7 @@ class Refundable:
         for credit in earlier:
             shares = spread(credit.shipping, left)
             self._fees += _split(credit.fee, self._by_rate(credit.lines, shares))
-            left = list(map(sub, left, shares))
+            left = list(map(sub, left, shares, strict=False))
         self._shipping_left, self.shipping = left, sum(left)
         self.amount = order.total - sum([credit.amount for credit in earlier])
 
@@ -172,7 +172,7 @@ def split_credit(credit: Credit, amount: int) -> tuple[Credit, Credit]:
     """
     grosses = [each.net + each.tax for each in credit.taxes]
     shares = spread(amount, [*grosses, credit.amount - sum(grosses)])
-    taken = list(map(_tax_share, credit.taxes, grosses, shares))
+    taken = list(map(_tax_share, credit.taxes, grosses, shares, strict=False))
     kept = [
         Tax(whole.rate, whole.net - part.net, whole.tax - part.tax)
         for whole, part in zip(credit.taxes, taken, strict=True)

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any
-
-from typing_extensions import override
+from typing import Annotated, Any, override
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command

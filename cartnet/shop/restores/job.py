@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, override
 
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Annotated, Final, override
 
 from msgspec import Meta
-from typing_extensions import override
 
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.categories import category_path

@@ -55,7 +55,7 @@ def decode(text: str, order: Order) -> Cursor:
     problem = "after must be the value of 'next' from a page with the same sort order"
     try:
         cursor = msgspec.json.decode(urlsafe_b64decode(text + "=="), type=Cursor)
-    except (ValueError, RecursionError, msgspec.MsgspecError):
+    except ValueError, RecursionError, msgspec.MsgspecError:
         raise ValueError(problem) from None
     if cursor.order != order or isinstance(cursor.value, int) != ("price" in order):
         raise ValueError(problem)

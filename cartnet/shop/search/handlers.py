@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from functools import partial
 from itertools import chain
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar, override
 
 import msgspec
 from msgspec.structs import asdict, replace
 from twisted.internet.defer import Deferred
-from typing_extensions import override
 
 from cartnet.base.categories import category_path
 from cartnet.base.errors import ApiError

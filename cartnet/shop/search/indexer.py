@@ -363,7 +363,7 @@ class Indexer:
             if not await builder.step():
                 return None
             await builder.draft.install()
-        except (ApiError, CancelledError):
+        except ApiError, CancelledError:
             raise
         except Exception as error:
             await self._abandon_build(builder, error)

@@ -338,7 +338,7 @@ def read_state(sql: Sql) -> State:
         return state
     try:
         state = msgspec.json.decode(rows[0][0], type=State)
-    except (msgspec.MsgspecError, TypeError):
+    except msgspec.MsgspecError, TypeError:
         raise IndexDamaged("its state is unreadable") from None
     if state.layout != LAYOUT:
         raise IndexDamaged("it was written by another release")

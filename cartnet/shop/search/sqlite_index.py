@@ -286,12 +286,12 @@ class _Draft:
         return _close(worker)
 
 
-async def _run(worker: Worker | None, job: Callable[[Any], T], *, writes: bool) -> T:
+async def _run[T](worker: Worker | None, job: Callable[[Any], T], *, writes: bool) -> T:
     if worker is None:
         raise ApiError("unavailable", "the search index is closed: try again")
     try:
         result: T = await worker.run(job)
-    except (ApiError, CancelledError, IndexDamaged):
+    except ApiError, CancelledError, IndexDamaged:
         raise
     except Exception as error:
         if writes and _FULL.search(str(error)):
@@ -339,7 +339,7 @@ def _create(connection: Any) -> None:
     _transact(create, connection)
 
 
-def _read(job: Callable[[Sql], T], connection: Any) -> T:
+def _read[T](job: Callable[[Sql], T], connection: Any) -> T:
     """Run a job with a limit on its work, which does not depend on any clock."""
     checks = 0
 
@@ -363,7 +363,7 @@ def _read(job: Callable[[Sql], T], connection: Any) -> T:
     return _transact(limited, connection)
 
 
-def _transact(job: Callable[[Sql], T], connection: Any) -> T:
+def _transact[T](job: Callable[[Sql], T], connection: Any) -> T:
     cursor = connection.cursor()
     cursor.execute("BEGIN")
     try:
@@ -472,8 +472,8 @@ class _Runs(dict[str, bytes]):
 
     def __missing__(self, word: str) -> bytes:
         letters = word if word.isalnum() else word.translate(_AS_LETTERS)
-        pairs = list(map(add, letters, letters[1:]))
-        triples = map(add, pairs, letters[2:])
+        pairs = list(map(add, letters, letters[1:], strict=False))
+        triples = map(add, pairs, letters[2:], strict=False)
         runs = " ".join(
             [*letters, *pairs, *triples, *_whole_word_tokens(word)]
         ).encode()

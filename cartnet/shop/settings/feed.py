@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import TYPE_CHECKING, Annotated, Final, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError

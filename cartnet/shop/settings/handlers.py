@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from hashlib import sha256
 from itertools import product
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import msgspec
 from msgspec.structs import replace
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.contact import CONTACT_FIELDS

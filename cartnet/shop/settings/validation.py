@@ -161,7 +161,7 @@ def _check_timezone(name: str) -> None:
 def _check_language(tag: str) -> None:
     try:
         Locale.parse(tag, sep="-")
-    except (UnknownLocaleError, ValueError):
+    except UnknownLocaleError, ValueError:
         _reject(
             "language",
             f"must be a known language, such as de or de-CH, not {quote_value(tag)}",

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn, override
 
 from twisted.internet.defer import Deferred
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.client.interfaces import Client

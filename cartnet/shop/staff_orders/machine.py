@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Annotated, ClassVar, Final
+from typing import Annotated, ClassVar, Final, override
 
 import msgspec
 from msgspec.structs import replace
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.base.currencies import Currency

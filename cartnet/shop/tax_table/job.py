@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from functools import partial
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause

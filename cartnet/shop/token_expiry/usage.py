@@ -53,5 +53,5 @@ class TokenUseRecorder:
                 return
             if now - (row.used_at or 0) >= _INTERVAL_SECONDS:
                 await self._store.propose(RecordAppUse(session, now, ()))
-        except (ApiError, CancelledError):
+        except ApiError, CancelledError:
             self._seen_at.pop(session, None)  # The next call tries again.

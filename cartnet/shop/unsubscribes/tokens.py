@@ -43,5 +43,5 @@ def decrypt_token(key: bytes, token: str) -> str | None:
     """Return the address in a token, or None if the token was not made with the key."""
     try:
         return AESSIV(key).decrypt(urlsafe_b64decode(token + "=="), None).decode()
-    except (InvalidTag, ValueError):
+    except InvalidTag, ValueError:
         return None

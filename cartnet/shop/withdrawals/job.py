@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, TypeVar, assert_never
+from typing import TYPE_CHECKING, Final, TypeVar, assert_never, override
 
 from twisted.internet.defer import CancelledError, Deferred
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Final, override
 
 from cartnet.replication.rpc.arguments import CheckoutReport
 from cartnet.supervisor.alerts.watchdog import Watchdog

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 from twisted.internet.defer import Deferred
-from typing_extensions import override
 
 from cartnet.base.timeouts import observe
 from cartnet.supervisor.alerts.tracker import CHECKS_TO_END

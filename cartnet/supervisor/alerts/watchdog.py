@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, override
 
 from twisted.internet.defer import CancelledError
-from typing_extensions import override
 
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.supervisor.alerts.job import CHECK_SECONDS, CHECKS_PER_MINUTE

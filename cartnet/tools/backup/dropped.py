@@ -37,7 +37,6 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.archive import BackupReader
 
 S = TypeVar("S", bound=msgspec.Struct)
-R = TypeVar("R", OrderEventRow, RefundRow, OrderSwapRow)
 
 _KINDS: Final = {
     "paid": "payment",
@@ -273,7 +272,9 @@ def _count_supplied_units(backup: BackupReader) -> dict[str, int | None]:
     }
 
 
-def _by_order(rows: Iterable[R]) -> dict[int, list[R]]:
+def _by_order[R: (OrderEventRow, RefundRow, OrderSwapRow)](
+    rows: Iterable[R],
+) -> dict[int, list[R]]:
     found: dict[int, list[R]] = {}
     for row in rows:
         found.setdefault(row.order_index, []).append(row)
@@ -285,7 +286,9 @@ def _money(order: OrderRow, amount: int | None) -> str:
     return Currency(order.currency, decimals).format(amount or 0)
 
 
-def _rows(backup: BackupReader, kind: type[S], group: str | None = None) -> Iterator[S]:
+def _rows[S: msgspec.Struct](
+    backup: BackupReader, kind: type[S], group: str | None = None
+) -> Iterator[S]:
     """Yield a table's rows in one group or in all, without child rows."""
     for part in backup.contents.groups:
         if group in (None, part.name):

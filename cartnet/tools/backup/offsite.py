@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from tempfile import gettempdir
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from cartnet.config.backups import BUCKET_URL
 from cartnet.ops.backups.archive import BackupWriter, archive_in, open_backup
@@ -50,9 +50,6 @@ DOWNLOADS_AT_ONCE: Final = 16
 _ADDRESS: Final = re.compile(
     rf"(?P<bucket>\w+://.+?)(/(?P<path>{layout.SHOP.pattern}(/{layout.CHAIN.pattern})?))?"
 )
-
-S = TypeVar("S")
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -344,7 +341,7 @@ def _open(configuration: Configuration, address: str) -> tuple[BucketReader, str
     return BucketReader(open_bucket(settings), Cipher(settings.encryption_key)), path
 
 
-def _prefetch(read: Callable[[S], T], names: Iterable[S]) -> Iterator[T]:
+def _prefetch[S, T](read: Callable[[S], T], names: Iterable[S]) -> Iterator[T]:
     """Like ``map``, but read a few objects ahead, in threads."""
     ahead: deque[Future[T]] = deque()
     pool = ThreadPoolExecutor(DOWNLOADS_AT_ONCE)

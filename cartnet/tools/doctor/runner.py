@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from functools import partial
 from threading import Thread
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, cast
 
 from twisted.internet.defer import Deferred, DeferredQueue
 from twisted.internet.defer import TimeoutError as TimedOut
@@ -20,7 +20,6 @@ from cartnet.tools.doctor.findings import Finding, failed
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
 
-T = TypeVar("T")
 
 DOCTOR_SECONDS_MAX: Final = 45
 """A check of ``cartnet doctor`` fails if it has not finished after this long."""
@@ -77,7 +76,7 @@ def _start(reactor: Any, check: Check) -> DeferredQueue[Finding | None]:
     return queue
 
 
-def in_reactor(reactor: Any, coroutine: Coroutine[Any, Any, T]) -> T:
+def in_reactor[T](reactor: Any, coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine from a check's thread, and wait for its result."""
 
     def start() -> Deferred[Any]:

@@ -41,7 +41,7 @@ def explain_unreadable(configuration: Configuration, paths: list[Path]) -> str |
             user = pwd.getpwnam("cartnet")
         else:
             user = pwd.getpwuid(configuration.data.stat().st_uid)
-    except (OSError, KeyError):
+    except OSError, KeyError:
         return None
     if os.geteuid() != 0 or user.pw_uid == 0:
         return None

@@ -109,7 +109,7 @@ def check_shop(configuration: Configuration, reactor: Any = None) -> Iterator[Fi
         return
     try:
         response = server.get("/readyz")
-    except (ConnectionRefusedError, FileNotFoundError):
+    except ConnectionRefusedError, FileNotFoundError:
         yield warning("shop", "It is not running on this machine. Start it.")
         return
     except OSError as error:

@@ -241,5 +241,5 @@ def _parse_error(reply: str) -> Exception:
     try:
         error: Any = msgspec.json.decode(reply)["error"]
         return ApiError(error["code"], error["message"])
-    except (msgspec.MsgspecError, KeyError, TypeError):
+    except msgspec.MsgspecError, KeyError, TypeError:
         return ToolError(reply.strip())

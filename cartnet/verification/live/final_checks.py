@@ -251,7 +251,7 @@ class FinalPhase:
         deferred = Deferred.fromCoroutine(work)
         try:
             return await deferred.addTimeout(max(0.1, seconds), self._clock)
-        except (DeferredTimeoutError, CancelledError, ApiError):
+        except DeferredTimeoutError, CancelledError, ApiError:
             return None
 
 

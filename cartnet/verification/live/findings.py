@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from cartnet.verification.workload.findings import Tally
 from cartnet.verification.workload.history import Operation

@@ -79,7 +79,7 @@ class LocalHosts:
                 connected = await connectProtocol(endpoint, Protocol())
             except error.ConnectionRefusedError:
                 continue
-            except (error.ConnectError, OSError):
+            except error.ConnectError, OSError:
                 # Only a refused connection proves that nothing is listening.
                 return False
             assert connected.transport is not None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import copy_live_database
@@ -25,8 +25,6 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group
     from cartnet.shop.shards.tables import ShardRow
 
-T = TypeVar("T")
-
 
 def read_shard_map(
     configuration: Configuration,
@@ -38,7 +36,7 @@ def read_shard_map(
     )
 
 
-def query_files(
+def query_files[T](
     configuration: Configuration,
     group: Group,
     query: Callable[[Tables], list[T]],

@@ -9,12 +9,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.internet.base import DelayedCall
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 from cartnet.replication.storage.syncs import SyncFailed
 from cartnet.shop.search.sqlite_index import is_index
@@ -228,7 +227,7 @@ class SimulatedDisk:
         try:
             for hook in tuple(hooks):
                 hook(sql)
-        except (sqlite3.Error, SyncFailed):
+        except sqlite3.Error, SyncFailed:
             self.has_failed_statement = True
             raise
 

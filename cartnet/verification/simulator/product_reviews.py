@@ -16,9 +16,7 @@ For the manual:
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
 
 from cartnet.base.timeouts import pause
 from cartnet.shop.notifications.errors import Undelivered

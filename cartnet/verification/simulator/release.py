@@ -19,9 +19,7 @@ from importlib.util import spec_from_file_location
 from itertools import count
 from pathlib import Path
 from types import ModuleType
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from cartnet.base import versions
 from cartnet.ops.errors import ToolError
@@ -105,7 +103,8 @@ class _Finder(MetaPathFinder):
         if not file.exists():
             return None
         loader = _Loader(fullname, str(file), self._builtins)
-        return spec_from_file_location(fullname, file, loader=loader)
+        # The stubs still demand load_module, which Python has removed.
+        return spec_from_file_location(fullname, file, loader=loader)  # type: ignore[arg-type]
 
     def _import(
         self,

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Any, Final, override
 
 from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadClient
 from cartnet.verification.workload.operator import NAME

@@ -12,9 +12,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Any, Final, override
 
 from cartnet.base.limits import STOCK_MAX
 from cartnet.verification.workload.item_reads import Table, item_read

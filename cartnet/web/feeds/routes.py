@@ -98,7 +98,7 @@ class FeedHandlers:
             while has_body and not stream.closed and (chunk := feed.read(offset)):
                 await stream.write(chunk)
                 offset += len(chunk)
-        except (ApiError, OSError):
+        except ApiError, OSError:
             if not request.startedWriting:
                 raise
             abort()

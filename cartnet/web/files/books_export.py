@@ -62,7 +62,7 @@ _PLAIN_INTEGER: Final = re.compile(r"[1-9][0-9]{0,10}")
 
 async def generate_journal(
     shop: ShopClient, period: Mapping[str, str], csv_format: CsvFormat
-) -> AsyncGenerator[bytes, None]:
+) -> AsyncGenerator[bytes]:
     """Yield the bookkeeping journal, holding at most one page of it in memory."""
     page = await read_ledger(shop, period, DOCUMENTS_PER_EXPORT_PAGE)
     yield csv_format.encode(_journal_rows(page, csv_format), JOURNAL_COLUMNS)
@@ -73,7 +73,7 @@ async def generate_journal(
 
 async def generate_tax_report(
     shop: ShopClient, query: Mapping[str, str], csv_format: CsvFormat
-) -> AsyncGenerator[bytes, None]:
+) -> AsyncGenerator[bytes]:
     """Yield the tax report. With ``by_place``, its last column names the place."""
     by_place = parse_flag(query, "by_place")
     call = GET_TAX_REPORT(query.get("since"), query.get("until"), by_place)

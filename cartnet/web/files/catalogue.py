@@ -215,7 +215,7 @@ class CatalogueFileHandlers:
             part = await self._environment.in_thread(format_page, response)
             return part
 
-        async def parts() -> AsyncGenerator[bytes, None]:
+        async def parts() -> AsyncGenerator[bytes]:
             data, after = await next_part(LIST_ITEMS())
             while after is not None:
                 if data:

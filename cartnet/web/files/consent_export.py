@@ -42,7 +42,7 @@ COLUMNS: Final = ("Email", "Name", "Time", "Wording", "Order")
 
 async def generate_consents(
     shop: ShopClient, query: Mapping[str, str], csv: CsvFormat
-) -> AsyncGenerator[bytes, None]:
+) -> AsyncGenerator[bytes]:
     """Yield the consents as CSV, holding at most one page of orders in memory."""
     await shop.require_right("customers")
     info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)

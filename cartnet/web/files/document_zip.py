@@ -107,7 +107,7 @@ class ZipDownload:
 
     async def _chunks(
         self, shop: ShopClient, entries: list[LedgerEntry]
-    ) -> AsyncGenerator[bytes, None]:
+    ) -> AsyncGenerator[bytes]:
         missing: list[str] = []
         archive = _ZipStream()
         for entry in entries:

@@ -45,7 +45,7 @@ class CsvDownload:
     logger: Logger
     stem: str
     generate: Callable[
-        [ShopClient, Mapping[str, str], CsvFormat], AsyncGenerator[bytes, None]
+        [ShopClient, Mapping[str, str], CsvFormat], AsyncGenerator[bytes]
     ]
     filters: tuple[str, ...] = ()
     dates: tuple[str, ...] = ("since", "until")

@@ -36,7 +36,7 @@ async def send_file(
     clock: IReactorTime,
     name: str,
     content_type: str,
-    chunks: AsyncGenerator[bytes, None],
+    chunks: AsyncGenerator[bytes],
     *,
     failure_ending: CsvFailureEnding | None = None,
     on_start: Callable[[], None] = lambda: None,
@@ -87,7 +87,7 @@ def _temporary_file() -> IO[bytes]:
 async def _prepare(
     request: HttpRequest,
     clock: IReactorTime,
-    chunks: AsyncGenerator[bytes, None],
+    chunks: AsyncGenerator[bytes],
     file: IO[bytes],
 ) -> bytes | None:
     """Store chunks in a file until they end, time is up, or the disk is full.
@@ -95,8 +95,6 @@ async def _prepare(
     :return: None if the file is complete, or else the data that is not stored yet.
     """
     deadline = clock.seconds() + DOWNLOAD_PREPARATION_SECONDS_MAX
-    # Not `anext` with a default: in Python 3.11, that breaks as soon as the generator
-    # awaits a Deferred whose result is a tuple.
     async for chunk in chunks:
         if clock.seconds() >= deadline or not request.is_connected:
             return chunk
@@ -112,7 +110,7 @@ async def _send(
     stream: ResponseStream,
     start: IO[bytes],
     unstored: bytes,
-    rest: AsyncGenerator[bytes, None],
+    rest: AsyncGenerator[bytes],
 ) -> None:
     start.seek(0)
     while not stream.closed and (piece := start.read(WRITE_BYTES)):

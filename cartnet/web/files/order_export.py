@@ -34,7 +34,7 @@ _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 async def generate_orders(
     shop: ShopClient, query: Mapping[str, str], chosen: CsvFormat
-) -> AsyncGenerator[bytes, None]:
+) -> AsyncGenerator[bytes]:
     """Yield orders as CSV, holding at most one page of them in memory."""
     info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)
     search = search_arguments(query, ZoneInfo(info.timezone))
@@ -85,7 +85,7 @@ def _midnight(name: str, value: str, timezone: ZoneInfo, days: int) -> int:
             raise ValueError
         day = date.fromisoformat(value) + timedelta(days)
         begins = datetime.combine(day, time(), timezone).timestamp()
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise ApiError(
             "bad_request",
             f"{name} must be a date such as 2026-12-31, not {quote_value(value)}",

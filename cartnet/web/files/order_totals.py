@@ -96,7 +96,7 @@ class TotalsFile(NamedTuple):
 
     async def generate(
         self, shop: ShopClient, query: Mapping[str, str], csv: CsvFormat
-    ) -> AsyncGenerator[bytes, None]:
+    ) -> AsyncGenerator[bytes]:
         if self.right:
             await shop.require_right(self.right)
         info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)

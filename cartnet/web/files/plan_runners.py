@@ -147,7 +147,7 @@ class _ChildPlan:
             if self._is_workbook:
                 _await_reply(replies)
             result = pickle.load(replies)  # noqa: S301 (our own child)
-        except (BrokenPipeError, EOFError, pickle.UnpicklingError):
+        except BrokenPipeError, EOFError, pickle.UnpicklingError:
             raise UnreadableFile(self._explain_exit(self._child.wait())) from None
         if isinstance(result, UnreadableFile):
             raise result

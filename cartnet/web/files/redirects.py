@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
 import msgspec
@@ -37,8 +37,6 @@ if TYPE_CHECKING:
 
 _TITLES: Final = ("Redirect from", "Redirect to")
 _STORED_IN_PROCESS_MAX: Final = 2_000
-
-T = TypeVar("T")
 
 
 class RedirectFileHandlers:
@@ -139,7 +137,7 @@ def _missing_lists(targets: list[str], categories: set[str]) -> Iterator[str]:
             yield target
 
 
-def _split(values: Sequence[T]) -> Iterator[list[T]]:
+def _split[T](values: Sequence[T]) -> Iterator[list[T]]:
     """Split redirects or their targets into lists that each fit in one request."""
     part: list[T] = []
     length = 0

@@ -83,7 +83,7 @@ _WITHDRAWN_CODES: Final = (
 
 async def generate_shipments(
     inventory: Client, shop: ShopClient, query: Mapping[str, str], csv_format: CsvFormat
-) -> AsyncGenerator[bytes, None]:
+) -> AsyncGenerator[bytes]:
     """Yield a row for each parcel, reading one page of orders at a time."""
     await shop.require_right("orders")
     info = await shop.send(GET_SHOP().decoded_as(ShopLocale))

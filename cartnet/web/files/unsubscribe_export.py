@@ -48,7 +48,7 @@ async def read_unsubscribes(shop: ShopClient) -> dict[str, Unsubscribe]:
 
 async def generate_unsubscribes(
     shop: ShopClient, query: Mapping[str, str], csv: CsvFormat
-) -> AsyncGenerator[bytes, None]:
+) -> AsyncGenerator[bytes]:
     """Yield the unsubscribes as CSV."""
     await shop.require_right("customers")
     info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)

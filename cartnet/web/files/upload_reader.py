@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 import operator
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from cartnet.base.child_process import limit_memory
 from cartnet.base.errors import ApiError
@@ -21,10 +21,8 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
 
-T = TypeVar("T")
 
-
-async def read_upload(
+async def read_upload[T](
     environment: Environment,
     function: Callable[..., T | UnreadableFile],
     data: bytes,
@@ -41,7 +39,7 @@ async def read_upload(
         child = WorkerProcess(__name__, "reads the file", environment)
         try:
             plan = await child.call(function, data, *arguments)
-        except (TookTooLong, ApiError):
+        except TookTooLong, ApiError:
             plan = UnreadableFile("it needs too much time or memory: save it as CSV")
         finally:
             child.stop()

@@ -7,13 +7,12 @@ import tempfile
 from functools import cached_property, lru_cache
 from http import HTTPStatus
 from io import BytesIO
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import TYPE_CHECKING, Any, Final, Protocol, override
 
 from twisted.internet.defer import Deferred
 from twisted.internet.protocol import connectionDone
 from twisted.python.failure import Failure
 from twisted.web import http, server
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections import OrderedDict
-from typing import Final, Generic, TypeVar
+from typing import Final
 
 _ENTRY_OVERHEAD_BYTES: Final = 256
 
-V = TypeVar("V")
 
-
-class SegmentedLru(Generic[V]):
+class SegmentedLru[V]:
     """A segmented LRU cache, limited in bytes.
 
     A new entry is on probation, and is protected once it has been read. Entries on

@@ -10,7 +10,7 @@ from collections import defaultdict
 from contextlib import suppress
 from itertools import groupby, takewhile
 from statistics import fmean
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -43,8 +43,6 @@ HISTORY_EVENTS_BYTES_MAX: Final = 256 * 1024
 
 TOTAL: Final = ""
 """The key under which a sample holds the total stock. No item has this id."""
-
-T = TypeVar("T")
 
 
 class ConsoleHistory:
@@ -177,7 +175,7 @@ def _leave_gap(count: int, first: str) -> str:
     return ""
 
 
-def _newest_first(file: LogFile, kind: type[T]) -> Iterator[T]:
+def _newest_first[T](file: LogFile, kind: type[T]) -> Iterator[T]:
     decode = msgspec.json.Decoder(kind).decode
     for line in file.newest_first():
         with suppress(msgspec.MsgspecError, UnicodeDecodeError):

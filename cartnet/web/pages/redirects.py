@@ -6,7 +6,7 @@ address gets 503 while the inventory is unavailable.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple
 from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
 from cartnet.base.errors import ApiError
@@ -28,7 +28,6 @@ if TYPE_CHECKING:
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.pages.catalogue import CatalogueReader
 
-T = TypeVar("T")
 
 REDIRECT_CATEGORIES_MAX: Final = 2_000
 """The most categories among which an old category's address is looked up."""
@@ -131,7 +130,7 @@ async def _look_up(
     return Moved(found.target or item_url(found.item or ""))
 
 
-async def or_redirect(
+async def or_redirect[T](
     page: Awaitable[T], request: HttpRequest, catalogue: CatalogueReader
 ) -> T | Moved:
     """Return a page, or the redirect for its address if the page does not exist."""

@@ -5,12 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import date
 from functools import lru_cache, partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
 
 import jinja2
 import msgspec
 from msgspec.structs import replace
-from typing_extensions import override
 
 from cartnet.base import i18n
 from cartnet.base.currencies import Currency

@@ -6,10 +6,8 @@ import re
 from collections.abc import Container
 from html import escape
 from html.parser import HTMLParser
-from typing import Final
+from typing import Final, override
 from urllib.parse import unquote, urlsplit
-
-from typing_extensions import override
 
 _HEAD_TAGS: Final = ("link", "meta")
 _VOID_TAGS: Final = ("br", "hr", "img", "source", "wbr", *_HEAD_TAGS)

@@ -250,7 +250,7 @@ def _read_body(request: HttpRequest, query: Query) -> dict[str, Any]:
         return dict(query.pairs)
     try:
         return msgspec.json.decode(content, type=dict[str, Any])
-    except (ValueError, msgspec.DecodeError, RecursionError):
+    except ValueError, msgspec.DecodeError, RecursionError:
         message = "The request's body must be a JSON object."
         raise WooError(400, "rest_invalid_json", message) from None
 

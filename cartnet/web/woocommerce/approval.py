@@ -67,7 +67,7 @@ class AppApproval:
         assert request.content is not None, "the body has been received"
         try:
             app = msgspec.json.decode(request.content.read(), type=_Approved)
-        except (ValueError, msgspec.DecodeError, RecursionError):
+        except ValueError, msgspec.DecodeError, RecursionError:
             message = "Send name, scope, user_id and an HTTPS callback_url as JSON."
             raise ApiError("bad_request", message) from None
         if not self._environment.outside.is_open:

@@ -89,7 +89,9 @@ def is_control_parameter(name: str) -> bool:
 def is_changed(written: object, current: object) -> bool:
     """Return whether a written value differs. Missing and null keys keep theirs."""
     if isinstance(written, list) and isinstance(current, list | tuple):
-        return len(written) != len(current) or any(map(is_changed, written, current))
+        return len(written) != len(current) or any(
+            map(is_changed, written, current, strict=False)
+        )
     if isinstance(written, dict) and isinstance(current, dict):
         return any(
             is_changed(written.get(key), each) for key, each in current.items()

@@ -147,7 +147,7 @@ class Proxy:
                     HttpConnection, "127.0.0.1", self._port
                 )
                 return (await opening)[1]
-        except (ConnectionError, TimeoutError):
+        except ConnectionError, TimeoutError:
             return None
 
     async def exchange(self, request: bytes) -> Response:

@@ -61,7 +61,9 @@ class NextNumberTests(TwoProcessTestCase):
                 result = await self.inventory.propose(set_next(wanted))
                 accepted.append(not hasattr(result, "code"))
 
-        await concurrently([raise_number(), *map(shop, shoppers, "ABCABCAB")])
+        await concurrently(
+            [raise_number(), *map(shop, shoppers, "ABCABCAB", strict=False)]
+        )
 
         self.assertEqual(len(set(numbers)), len(numbers))
         self.assertIn(True, accepted)

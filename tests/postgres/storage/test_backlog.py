@@ -180,7 +180,7 @@ class BacklogTests(TwoProcessTestCase):
         def read(tables: Tables) -> Any:
             return catalogue.changes(tables, revision), catalogue.items(tables)
 
-        buying = concurrently(map(buy, shoppers, "ABC" * 3))
+        buying = concurrently(map(buy, shoppers, "ABC" * 3, strict=False))
         while not buying.called:
             event, whole = await self.inventory.read(read)
             self.assertTrue(revision is None or not event.full)

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from tests.fake_stripe.server import FakeStripe
 from tests.released.stored.features import ADDRESS, ONE_TEA, Features

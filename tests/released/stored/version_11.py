@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from tests.released.stored.features import ONE_TEA
 from tests.released.stored.version_9 import IBAN

@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import time
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from tests.released.stored.version_12 import Version12
 from tests.system.conditions import eventually

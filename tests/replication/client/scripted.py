@@ -5,11 +5,10 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, TypeVar, override
 
 from twisted.internet.defer import Deferred, ensureDeferred
 from twisted.internet.protocol import Factory, Protocol
-from typing_extensions import override
 
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.replication.client.group import GroupClient

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from itertools import count
 from random import Random
-from typing import Any, cast
+from typing import Any, cast, override
 
 import msgspec
 from twisted.internet.address import IPv4Address
@@ -16,7 +16,6 @@ from twisted.internet.task import Clock
 from twisted.internet.testing import StringTransport
 from twisted.logger import LogEvent, Logger
 from twisted.python.failure import Failure
-from typing_extensions import override
 
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError

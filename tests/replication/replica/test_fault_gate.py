@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, cast
+from typing import Any, cast, override
 
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.error import AlreadyCalled, AlreadyCancelled
@@ -16,7 +16,6 @@ from twisted.internet.testing import (
 from twisted.logger import LogEvent
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.fault_gate import FAULT_SECONDS_MAX, Fault, FaultGate

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import errno
 from collections.abc import Callable
-from typing import Any, cast
+from typing import Any, cast, override
 
 import msgspec
 from twisted.internet.defer import fail
@@ -11,7 +11,6 @@ from twisted.internet.interfaces import IListeningPort
 from twisted.internet.protocol import Factory, Protocol
 from twisted.logger import LogEvent, LogLevel
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.base.limits import HELLO_SECONDS_MAX, SEND_BUFFER_BYTES_MAX
 from cartnet.replication.cluster.topology import Group, group_of_addresses

@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, override
 
 from twisted.internet import error, reactor
 from twisted.internet.defer import Deferred
@@ -10,7 +10,6 @@ from twisted.internet.task import Clock
 from twisted.internet.testing import MemoryReactorClock
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase, TestCase
-from typing_extensions import override
 
 from cartnet.base.limits import HELLO_SECONDS_MAX
 from cartnet.replication.replica.listener import Listener

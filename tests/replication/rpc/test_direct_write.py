@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import socket
-from typing import Any
+from typing import Any, override
 
 from twisted.internet import reactor as _reactor
 from twisted.internet.defer import Deferred
@@ -14,7 +14,6 @@ from twisted.internet.task import deferLater
 from twisted.internet.threads import deferToThread
 from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
-from typing_extensions import override
 
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.gated_environment import GatedNetwork

@@ -5,13 +5,12 @@ from __future__ import annotations
 import threading
 from contextlib import closing
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 from unittest import mock
 
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import TestCase
-from typing_extensions import override
 
 from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX
 from cartnet.replication.raft.messages import HardState

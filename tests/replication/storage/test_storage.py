@@ -13,13 +13,12 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 import msgspec
 from twisted.internet import reactor
 from twisted.internet.defer import CancelledError, Deferred, gatherResults
 from twisted.trial.unittest import SynchronousTestCase, TestCase
-from typing_extensions import override
 
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage.database import ThreadedDisk, choose_library

@@ -5,11 +5,10 @@ from __future__ import annotations
 import errno
 import os
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 from twisted.internet import reactor
 from twisted.trial.unittest import TestCase
-from typing_extensions import override
 
 from cartnet.replication.storage.database import ThreadedDisk
 from cartnet.replication.storage.syncs import TRANSACTIONS_UNCHECKED_MAX, SyncFailed

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from typing import override
+
 import msgspec
 from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.shared_read import SharedRead

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, override
 
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX

@@ -31,7 +31,7 @@ def times(shop, order):
 
 def swap(shop, order, item, to, quantity=2):
     units = {"item": item, "quantity": quantity, "to": to}
-    return shop.staff("swap_items", order=order, swaps=[units])
+    return shop.staff("swap_items", order=order, swaps=[units], any_shipping=True)
 
 
 def test_an_unpaid_transfer_counts_from_the_payment(shop):

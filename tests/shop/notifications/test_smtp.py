@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import Any
+from typing import Any, override
 
 import pytest
 from aiosmtpd.smtp import AuthResult
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.protocol import Factory, Protocol
 from twisted.logger import Logger, formatEvent
-from typing_extensions import override
 
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.errors import MailRejected, Undelivered

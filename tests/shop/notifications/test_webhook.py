@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import hmac
-from typing import Any
+from typing import Any, override
 
 import msgspec
 from twisted.internet import reactor as global_reactor
@@ -13,7 +13,6 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.trial.unittest import TestCase
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET, Site
-from typing_extensions import override
 
 from cartnet.config.notifications import Webhook
 from cartnet.shop.notifications.errors import SubscriberGone, Undelivered

@@ -82,7 +82,7 @@ def swapped_for_sofas(shop):
     """It still goes by parcel, which would not accept its sofas in a checkout."""
     order = plain(shop)
     units = {"item": "mug", "quantity": 2, "to": "sofa"}
-    shop.staff("swap_items", order=order, swaps=[units])
+    shop.staff("swap_items", order=order, swaps=[units], any_shipping=True)
     return order
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Coroutine
 from io import BytesIO
 from random import Random
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from PIL import ExifTags, Image, ImageCms
 from PIL.TiffImagePlugin import IFDRational
@@ -13,8 +13,6 @@ from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
 from cartnet.shop.pictures.names import extension_of, stem_of
-
-T = TypeVar("T")
 
 RED = 255, 0, 0
 CAMERA = "Pocket Camera 3000"
@@ -71,7 +69,7 @@ def is_red(image: Image.Image, x: float, y: float) -> bool:
     return bool(pixel[0] > 240 and pixel[1] < 15 and pixel[2] < 15)
 
 
-def result_of(coroutine: Coroutine[Any, Any, T]) -> T:
+def result_of[T](coroutine: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine that has nothing to wait for."""
     outcome: list[Any] = []
     Deferred.fromCoroutine(coroutine).addBoth(outcome.append)

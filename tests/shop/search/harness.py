@@ -111,7 +111,7 @@ class Searcher:
             try:
                 await self.ask("find_items")
                 state = await self.index.read(read_state)
-            except (ApiError, IndexDamaged):
+            except ApiError, IndexDamaged:
                 return False
             revision = await self.store.read(view.revision)
             return state.pass_after is None and state.revision == revision

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import abc
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, override
 
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import create

@@ -39,7 +39,7 @@ class CommitErrorSwallower:
     def execute(self, sql: str, *parameters: Any) -> Any:
         try:
             return self._wrapped.execute(sql, *parameters)
-        except (sqlite3.OperationalError, SyncFailed):
+        except sqlite3.OperationalError, SyncFailed:
             if self._wrapped.connection.in_transaction:
                 raise
             return self

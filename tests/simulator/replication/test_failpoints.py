@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.replication.replica import flush_schedule
 from cartnet.verification.simulator.cluster import SimulatedCluster

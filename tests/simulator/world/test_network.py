@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, override
 
 import pytest
 from twisted.internet import error
@@ -11,7 +11,6 @@ from twisted.internet.interfaces import IAddress, IPushProducer
 from twisted.internet.protocol import Factory, Protocol
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.verification.simulator.network import NetworkLink

@@ -17,7 +17,11 @@ from tests.system.deployment.servers import CHECKOUT, Server, check_out
 
 DEBIAN = Path(sys.prefix) / "debian"
 ENVIRONMENT = (
-    *("PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LANG=C.UTF-8"),
+    *(
+        "PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+        "HOME=/root",
+        "LANG=C.UTF-8",
+    ),
     *("PIP_NO_INDEX=1", "PIP_FIND_LINKS=/wheels"),
 )
 

@@ -142,7 +142,7 @@ class Guests:
         while not self._is_over.wait(0.02):
             try:
                 self._buy(self._addresses[0])
-            except (ErrorResponse, NoResponse):
+            except ErrorResponse, NoResponse:
                 self._addresses.reverse()
 
     def _buy(self, address: str) -> None:

@@ -240,7 +240,7 @@ def test_installing_again(internet):
         "newer than 0.9.0",
     )
     succeeded, output = server.attempt("""
-        install -D /usr/bin/python3 /root/bin/python3
+        install -D /bin/true /root/bin/python3.15
         touch docs/changed
         PATH=/root/bin:$PATH deploy/install
     """)
@@ -286,7 +286,7 @@ def test_installing_by_hand_after_the_script(internet):
     name = f"cartnet-{cartnet.__version__}"
 
     server.run(f"""
-        python3 -m venv /opt/{name}
+        python3.15 -m venv /opt/{name}
         /opt/{name}/bin/pip install '.[invoices,s3,stripe]'
         /opt/{name}/bin/twistd cartnet --version
         ln -sfn {name} /opt/cartnet

@@ -5,8 +5,7 @@ from __future__ import annotations
 import itertools
 import json
 from pathlib import Path
-
-from typing_extensions import override
+from typing import override
 
 from cartnet.replication.cluster.topology import slot_of
 from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster

@@ -10,10 +10,9 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from itertools import count
 from pathlib import Path
 from threading import Thread
-from typing import Any
+from typing import Any, override
 
 import pytest
-from typing_extensions import override
 
 from tests.postgres.server import Server
 from tests.shop.notifications.smtp_server import SmtpServer

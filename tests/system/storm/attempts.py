@@ -7,9 +7,7 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from tests.system.customers import TRANSIENT, RetryingClient
 from tests.system.line_clients import ErrorResponse, NoResponse

@@ -8,9 +8,7 @@ from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from random import Random
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from tests.fake_stripe.errors import RequestError
 from tests.fake_stripe.server import FakeStripe

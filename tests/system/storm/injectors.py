@@ -8,9 +8,7 @@ import signal
 from collections.abc import Callable, Mapping, Set
 from contextlib import AbstractContextManager
 from random import Random
-from typing import Any, Final, TypeAlias
-
-from typing_extensions import override
+from typing import Any, Final, TypeAlias, override
 
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from tests.system.clusters import ProcessCluster

@@ -9,9 +9,7 @@ from bisect import insort
 from collections import deque
 from collections.abc import Callable, Sequence
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
 
 from cartnet.base.limits import LINE_BYTES_MAX
 

@@ -8,10 +8,8 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from random import Random
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, override
 from urllib.parse import urlencode
-
-from typing_extensions import override
 
 from tests.system.clusters import ProcessCluster
 from tests.system.customers import PASSWORD, RetryingClient

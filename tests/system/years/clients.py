@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-
-from typing_extensions import override
+from typing import override
 
 from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.shoppers import TIMEOUT_SECONDS, ShopperGroup

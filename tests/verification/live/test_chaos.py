@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from random import Random
-from typing import Any
+from typing import Any, override
 
 from twisted.internet import reactor
 from twisted.internet.address import IPv4Address
@@ -13,7 +13,6 @@ from twisted.internet.task import deferLater
 from twisted.logger import Logger
 from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
 from twisted.trial.unittest import TestCase
-from typing_extensions import override
 
 from cartnet.config.configuration import Configuration
 from cartnet.ops.admin.protocol import AdminFactory

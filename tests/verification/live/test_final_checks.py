@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from random import Random
-from typing import Any
+from typing import Any, override
 
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.base.environment import Environment
 from cartnet.replication.client.group import GroupClient

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, override
 
 from twisted.trial.unittest import SynchronousTestCase
-from typing_extensions import override
 
 from cartnet.verification.live.evaluation import evaluate
 from cartnet.verification.live.outages import Outages

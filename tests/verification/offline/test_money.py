@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import override
 
 import pytest
-from typing_extensions import override
 
 from tests.verification.offline.check_case import CheckCase
 from tests.verification.offline.trade import write_trade_files

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import override
 
 import msgspec
 import pytest
-from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.raft.messages import Upgrade

@@ -6,11 +6,9 @@ import json
 from collections import deque
 from collections.abc import Callable, Iterator
 from html.parser import HTMLParser
-from typing import Any
+from typing import Any, override
 from urllib.parse import urljoin, urlsplit
 from xml.etree import ElementTree
-
-from typing_extensions import override
 
 _VOID = {"br", "hr", "img", "input", "link", "meta"}
 _SITEMAP = "{http://www.sitemaps.org/schemas/sitemap/0.9}"

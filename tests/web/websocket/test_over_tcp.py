@@ -6,7 +6,7 @@ from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from socket import SO_RCVBUF, SOL_SOCKET
-from typing import Any, ClassVar, cast
+from typing import Any, ClassVar, cast, override
 
 import msgspec
 import pytest
@@ -24,7 +24,6 @@ from twisted.internet.protocol import Factory
 from twisted.internet.task import deferLater
 from twisted.protocols.basic import LineOnlyReceiver
 from twisted.trial.unittest import TestCase
-from typing_extensions import override
 
 from cartnet.base.limits import WEBSOCKET_FRAME_BYTES_MAX
 from cartnet.base.resources import resource

@@ -8,9 +8,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from dataclasses import dataclass, field
-from typing import Final, NamedTuple
-
-from typing_extensions import override
+from typing import Final, NamedTuple, override
 
 from cartnet.importer.fields.cells.html_text import BLOCKS, VisibleHtml
 

@@ -7,9 +7,7 @@ from abc import ABC, abstractmethod
 from functools import lru_cache
 from html import unescape
 from html.parser import HTMLParser
-from typing import Final
-
-from typing_extensions import override
+from typing import Final, override
 
 from cartnet.importer.rows.text import one_line
 

@@ -284,7 +284,7 @@ class ColumnContents:
             f"the {read}, which mixes two of them" if is_mixed else f"only the {read}"
         )
         ends = [*map(min, tables[1:]), max(self._columns) + 1]
-        listed = "; ".join(map(self._describe, tables, ends))
+        listed = "; ".join(map(self._describe, tables, ends, strict=False))
         return Notice(
             f"The sheet seems to have {len(tables)} tables side by side, and {read}."
             " Import it once for each table, without removing other products. Each"

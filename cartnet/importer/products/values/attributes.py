@@ -66,7 +66,7 @@ def _attributes(row: ProductRow, header: Header) -> Iterator[tuple[str, str]]:
         yield name.capitalize() if title == name else name, plain_line(text)
     try:
         fields = _parse_custom_fields(row.text("custom fields"))
-    except (csv.Error, msgspec.MsgspecError, RecursionError):
+    except csv.Error, msgspec.MsgspecError, RecursionError:
         fields = []
         row.note("Custom fields were left out, as they are unreadable", is_warning=True)
     for name, value in fields:

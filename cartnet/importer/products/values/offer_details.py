@@ -44,7 +44,7 @@ def offer_fields(row: ProductRow, context: Context) -> dict[str, Any]:
         if text or (header.is_own_export and name in row.texts):
             try:
                 fields[name] = parse(text)
-            except (ValueError, msgspec.ValidationError):
+            except ValueError, msgspec.ValidationError:
                 reason = f"it must be {expected}, not {quoted(text)}"
                 raise InvalidCell(name, reason) from None
     if day := fields.get("preorder_date"):

@@ -11,13 +11,12 @@ import os
 import sys
 from contextlib import suppress
 from importlib.util import find_spec
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.error import ProcessExitedAlready
 from twisted.internet.protocol import ProcessProtocol
-from typing_extensions import override
 
 from cartnet.base.timeouts import Backoff
 from cartnet.ops.backups.offsite.bucket import missing_library, require_settings

@@ -8,10 +8,9 @@ another election during an outage of the bucket.
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 import msgspec
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, gather_pair, pause

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, override
 
 from twisted.internet.defer import Deferred
 from twisted.internet.endpoints import serverFromString
@@ -11,7 +11,6 @@ from twisted.internet.protocol import connectionDone
 from twisted.logger import Logger
 from twisted.protocols.policies import WrappingFactory
 from twisted.protocols.tls import BufferingTLSTransport, TLSMemoryBIOFactory
-from typing_extensions import override
 
 from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.cluster.endpoint_strings import tls_files

@@ -153,7 +153,7 @@ class Layout:
         widths = [self._measure(heading, _MUTED) for heading in table.head.figures]
         for row in table.rows:
             needed = [self._measure(figure, _PLAIN) for figure in row.figures]
-            widths = list(map(max, widths, needed))
+            widths = list(map(max, widths, needed, strict=False))
         return widths
 
     def _figure_widths(self, table: Table, room: float) -> list[float]:

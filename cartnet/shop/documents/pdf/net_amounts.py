@@ -112,8 +112,10 @@ def _fee_shares(fee: int, gross: Sequence[int], rests: Sequence[int]) -> list[in
     gaps = [max(-rest, 0) for rest in rests]
     if fee <= sum(gaps):
         return spread(fee, gaps)
-    weights = [max(each, 0) for each in map(sub, spread(fee, gross), gaps)]
-    return list(map(add, gaps, spread(fee - sum(gaps), weights)))
+    weights = [
+        max(each, 0) for each in map(sub, spread(fee, gross), gaps, strict=False)
+    ]
+    return list(map(add, gaps, spread(fee - sum(gaps), weights), strict=False))
 
 
 def _from_net_prices(

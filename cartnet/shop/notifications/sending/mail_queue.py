@@ -440,7 +440,7 @@ def _offset(cursor: str) -> int:
     return int(cursor.rpartition("-")[2])
 
 
-def _finally(task: Deferred[T], action: Callable[[], None]) -> Deferred[T]:
+def _finally[T](task: Deferred[T], action: Callable[[], None]) -> Deferred[T]:
     """Call an action when a task ends, and keep the task's result."""
 
     def ended(result: T | Failure) -> T | Failure:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import base64
 import hmac
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as TimedOut
@@ -18,7 +18,6 @@ from twisted.internet.error import ConnectingCancelledError
 from twisted.internet.protocol import Factory, Protocol, connectionDone
 from twisted.internet.ssl import optionsForClientTLS
 from twisted.mail.smtp import DNSNAME
-from typing_extensions import override
 
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
 from cartnet.shop.notifications.errors import MailRejected, Undelivered, describe_error
@@ -169,7 +168,7 @@ async def _connect(server: Mail, reactor: Any, clock: IReactorTime) -> _SmtpConn
         factory = Factory.forProtocol(lambda: _SmtpConnection(clock))
         factory.noisy = False
         connection: _SmtpConnection = await endpoint.connect(factory)
-    except (CancelledError, ConnectingCancelledError):
+    except CancelledError, ConnectingCancelledError:
         raise CancelledError from None
     except Exception as error:
         # Errors of name resolution, of sockets and of TLS have no common base.

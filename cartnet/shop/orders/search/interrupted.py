@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from collections.abc import Hashable, Iterator
 
-T = TypeVar("T")
 
 _SEARCHES_MAX: Final = 8
 
@@ -20,13 +19,13 @@ _SEARCH_SECONDS_MAX: Final = 600
 
 
 @dataclass
-class _Entry(Generic[T]):
+class _Entry[T]:
     search: T
     started_at: float
     used_at: float
 
 
-class InterruptedSearches(Generic[T]):
+class InterruptedSearches[T]:
     """A shard's latest searches whose first attempt failed.
 
     A search stays here after it has finished, because its caller repeats it until the

@@ -6,11 +6,10 @@ It also rereads Stripe's events, in case a webhook was lost.
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 import msgspec
 from twisted.internet.defer import CancelledError
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError

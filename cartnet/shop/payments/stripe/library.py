@@ -242,7 +242,7 @@ class StripeLibrary:
             event: stripe.Event = stripe.Webhook.construct_event(
                 body, signature, self._webhook_secret, STRIPE_SIGNATURE_SECONDS_MAX
             )
-        except (stripe.SignatureVerificationError, TypeError, ValueError):
+        except stripe.SignatureVerificationError, TypeError, ValueError:
             # The library raises TypeError or ValueError if the header or the body has
             # the wrong encoding.
             raise ApiError(

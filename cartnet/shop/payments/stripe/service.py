@@ -289,7 +289,7 @@ class StripeService:
             return
         try:
             found = await self.api.get_payment(payment)
-        except (StripeRefusedError, StripeUnavailableError):
+        except StripeRefusedError, StripeUnavailableError:
             if session.is_clearing:
                 raise
             found = DelayedPayment()

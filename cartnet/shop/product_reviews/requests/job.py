@@ -5,10 +5,9 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, override
 
 from twisted.internet.defer import CancelledError, ensureDeferred
-from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause

@@ -160,7 +160,7 @@ class FileChecker:
             durable = self.durable.get(name)
             if durable is None or durable.generation != generation:
                 durable = self._start_generation(name, generation, file)
-        except (sqlite3.Error, UnicodeDecodeError, journal.Damaged):
+        except sqlite3.Error, UnicodeDecodeError, journal.Damaged:
             # The file is still being created, or its replica will find it corrupt.
             return
         if not last_index and not file.disk.damaged:

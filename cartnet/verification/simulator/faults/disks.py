@@ -209,7 +209,7 @@ class DiskFaults:
                 found = file.plain_cursor().execute(
                     "SELECT group_id FROM shards WHERE name = ?", (group.name,)
                 )
-            except (ValueError, sqlite3.Error):
+            except ValueError, sqlite3.Error:
                 return False  # The balancer is still creating its database.
             if not any(group_id for (group_id,) in found):
                 return False
@@ -284,7 +284,7 @@ def _storage_row_ranges(image: bytes) -> list[range]:
         (size,) = connection.execute("PRAGMA page_size").fetchone()
         tables = connection.execute("SELECT name, rootpage FROM sqlite_master")
         pages = [page for name, page in tables if name in OWN_TABLES]
-    except (sqlite3.Error, UnicodeDecodeError):
+    except sqlite3.Error, UnicodeDecodeError:
         return []  # The database is already corrupt.
     finally:
         connection.close()

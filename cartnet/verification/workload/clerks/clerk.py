@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final
-
-from typing_extensions import override
+from typing import TYPE_CHECKING, Any, Final, override
 
 from cartnet.base.timeouts import gather
 from cartnet.verification.workload.caller import (

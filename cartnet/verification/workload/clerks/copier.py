@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Final
-
-from typing_extensions import override
+from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather
 from cartnet.verification.workload.clerks.clerk import Clerk

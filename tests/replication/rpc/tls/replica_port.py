@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 import msgspec
 from twisted.internet import reactor
@@ -12,7 +12,6 @@ from twisted.internet.defer import Deferred
 from twisted.internet.endpoints import TCP4ServerEndpoint, connectProtocol
 from twisted.internet.protocol import Factory, Protocol
 from twisted.trial.unittest import TestCase
-from typing_extensions import override
 
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.tls_settings import TlsSettings

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import socket
 import ssl
+from typing import override
 
 import pytest
 from twisted.internet.threads import deferToThread
 from twisted.logger import formatEvent
-from typing_extensions import override
 
 from cartnet.replication.cluster.address import split
 from cartnet.tools.line_client import start_tls

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import socket
 from pathlib import Path
-from typing import Any
+from typing import Any, override
 
 from OpenSSL import SSL
 from twisted.internet import reactor
@@ -14,7 +14,6 @@ from twisted.internet.protocol import Factory, Protocol
 from twisted.internet.testing import StringTransport
 from twisted.internet.threads import deferToThread
 from twisted.protocols.tls import TLSMemoryBIOFactory
-from typing_extensions import override
 
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Group, Member, Topology
