@@ -8,7 +8,6 @@ whose sockets and child processes are in its network.
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import os
 import socket
 import subprocess
@@ -144,5 +143,4 @@ def isolated() -> Iterator[Machine]:
 
 def _leave_network() -> None:
     """Move the calling thread into a new, empty network namespace."""
-    if ctypes.CDLL(None, use_errno=True).unshare(os.CLONE_NEWNET):
-        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    os.unshare(os.CLONE_NEWNET)

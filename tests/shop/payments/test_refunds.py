@@ -225,7 +225,9 @@ def test_a_late_payment_is_settled_by_a_refund_in_the_dashboard(shop):
 
 
 def test_amounts_are_converted_in_both_directions(shop):
+    shop.staff("remove_item", item="A")
     shop.change(currency="ISK")
+    shop.staff("put_item", item="A", name="A", price=1000, stock=1000)
     order, payment = shop.paid_order()
     shop.job.on_elected()
 

@@ -41,7 +41,7 @@ async def copy_random_orders(staff, ask, seed, count, now):
         price = random.randrange(500, 20_000)
         await staff("change_item", item=random.choice(list(ITEMS)), regular_price=price)
         if is_cancelled := random.random() < 0.6:
-            await staff("cancel_order", order=original["id"])
+            await staff("cancel_order", order=original["id"], returned=True)
         draft = await staff("get_order_copy", order=original["id"])
         paid = {"paid": {"by": "transfer"}, "expected_total": draft["original_total"]}
         copy = await staff("create_order", **paid | draft["arguments"])

@@ -26,7 +26,8 @@ class FurnitureShop(AskingShop):
 
     def swap(self, order, item="mug", to="sofa", **args):
         args |= {"order": order["id"], "swaps": [units(item, 1, to)]}
-        return self.staff("swap_items", key=f"{item} for {to}", **args)
+        key = f"{item} for {to}"
+        return self.staff("swap_items", key=key, any_shipping=True, **args)
 
     def get(self, order):
         return self.staff("get_order", order=order["id"])

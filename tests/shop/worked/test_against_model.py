@@ -61,7 +61,7 @@ def test_invoices_and_refunds_add_up_to_the_cent(shop, by_staff):
             shop.refund(order, amount=goodwill)
             left -= goodwill
         if left and random.random() < 0.5:
-            cancelled = shop.staff("cancel_order", order=order["id"])
+            cancelled = shop.staff("cancel_order", order=order["id"], returned=True)
             assert sum(each["amount"] for each in cancelled["refunds"]) == model.total
             left = 0
         documents = shop.documents(order)
