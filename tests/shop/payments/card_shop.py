@@ -88,6 +88,11 @@ class CardShop(market.Market):
         api = inline_library(self.stripe)
         service.api = service.refunds._api = service.disputes._api = api
 
+    def use_url(self, url: str) -> None:
+        """Go on at another address, as after a restart with another ``[shop] url``."""
+        service = self.router.stripe
+        service._url = service.refunds._url = url
+
     def new_job(self) -> StripeJob:
         shards = {name: self.clients[name] for name in ("s1", "s2")}
         records = PaymentRecords(self.clients["it"], ShardIds(shards), self.clock, 3)

@@ -14,8 +14,11 @@ from cartnet.shop.orders.results import Order
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.files.order_rows import OrderCsvFormat
 from tests.fake_stripe.server import LIVE_KEY, TEST_KEY
+from tests.shop.payments.card_shop import URL
 
 pytestmark = pytest.mark.standard
+
+LOCAL_URL = "http://127.0.0.1:8080"
 
 
 @pytest.fixture(autouse=True)
@@ -48,6 +51,36 @@ def test_a_live_payment_makes_a_trial_order_real(shop):
 
     assert "test" not in shop.get(order["id"])
     assert shop.staff("get_takings")["methods"][0]["received"] == order["total"]
+
+
+@pytest.mark.parametrize(
+    ("key", "paid_at", "refunded_at", "status"),
+    [
+        (LIVE_KEY, URL, LOCAL_URL, "pending"),
+        (LIVE_KEY, URL, "http://[::1]:8080", "pending"),
+        (LIVE_KEY, URL, "https://new-domain.example", "done"),
+        (LIVE_KEY, LOCAL_URL, "http://localhost:8081", "done"),
+        (TEST_KEY, URL, LOCAL_URL, "done"),
+    ],
+)
+def test_a_local_copy_refunds_no_payment_of_the_public_shop(
+    shop, key, paid_at, refunded_at, status
+):
+    shop.use_key(key)
+    shop.use_url(paid_at)
+    order, _ = shop.paid_order()
+    shop.use_url(refunded_at)
+
+    shop.refund(order, 300)
+    shop.run(3)
+
+    assert (shop.refunds(order), shop.due()) == ([(300, status)], [])
+    failure = shop.get(order)["refunds"][0].get("failure", "")
+    assert ("[shop] url" in failure) == (status == "pending")
+
+    shop.use_url(paid_at)
+    shop.skip(60)
+    assert shop.refunds(order) == [(300, "done")]
 
 
 def test_takings_count_only_real_money(shop):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final, Literal
+from urllib.parse import urlsplit
 
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
@@ -11,6 +12,7 @@ from cartnet.base.stripe_api import (
     StripeRefusedError,
     StripeUnavailableError,
 )
+from cartnet.replication.cluster.address import is_loopback
 from cartnet.shop.api.sender import send
 from cartnet.shop.payments.records import currency_of
 from cartnet.shop.refunds.calls import UPDATE_REFUND, UPDATE_SHIPPING_HOLD
@@ -40,12 +42,18 @@ _FAILURE_CHARACTERS_MAX: Final = 200
 
 _WRONG_MODE: Final = "This payment was real, but the shop now uses a test key."
 
+_LOCAL_COPY: Final = (
+    "This payment was made in the public shop, but [shop] url is now a local address."
+    " If this is the real shop, correct that address."
+)
+
 _BEHIND: Final = "A refund that was made in Stripe's dashboard is waiting"
 
 
 class StripeRefunds:
     """Keeps refunds in step with Stripe. It has no state of its own.
 
+    :param url: The shop's public address.
     :param wall: Returns the Unix time.
     """
 
@@ -54,11 +62,13 @@ class StripeRefunds:
         api: StripeApi,
         records: PaymentRecords,
         disputes: StripeDisputes,
+        url: str,
         wall: Callable[[], float],
     ) -> None:
         self._api = api
         self._records = records
         self._disputes = disputes
+        self._url = url
         self._wall = wall
 
     async def send(self, order_id: str) -> None:
@@ -76,6 +86,7 @@ class StripeRefunds:
             known = await self.record_all(order, payment)
             order = await self._records.find_order(order_id) or order
             order = await self._record_disputes(order, payment)
+            is_local_copy = await self._is_local_copy(order, payment)
         except StripeRefusedError as refusal:
             await self._record_unknown_payment(order, paid, refusal)
             return
@@ -84,6 +95,10 @@ class StripeRefunds:
                 await self._record_delay(order, refund, error.failure)
             raise
         if holds_stripe_refunds(order.disputes, order.refunds, paid.amount):
+            return
+        if is_local_copy:
+            for refund in filter(_is_unsent, order.refunds):
+                await self._record_delay(order, refund, _LOCAL_COPY)
             return
         references = {refund.reference for refund in order.refunds}
         outside = [
@@ -112,6 +127,18 @@ class StripeRefunds:
             with suppress(StripeForbiddenError):
                 return await self._disputes.record_all(order, payment)
         return order
+
+    async def _is_local_copy(self, order: Order, payment: str) -> bool:
+        """Return whether a shop on loopback is about to refund a public shop's money.
+
+        It is then a test copy with the live key. A different public address proves
+        nothing, because a shop may change its domain.
+        """
+        has_unsent = any(map(_is_unsent, order.refunds))
+        if not (has_unsent and self._api.livemode and _is_local(self._url)):
+            return False
+        session = await self._api.find_session(payment)
+        return bool(session and session.label and not _is_local(session.label.shop))
 
     def _may_send(self, refund: Refund) -> bool:
         """Return whether sending a refund that Stripe does not list is safe.
@@ -233,6 +260,10 @@ class StripeRefunds:
                 failure=_shorten(failure),
             ),
         )
+
+
+def _is_local(url: str) -> bool:
+    return is_loopback(urlsplit(url).hostname or "")
 
 
 def _is_refunding(order: Order, listed: list[StripeRefund]) -> bool:

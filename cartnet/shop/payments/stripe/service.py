@@ -113,7 +113,7 @@ class StripeService:
         self.api = api
         self.failures = failures
         self.disputes = StripeDisputes(api, records)
-        self.refunds = StripeRefunds(api, records, self.disputes, environment.wall)
+        self.refunds = StripeRefunds(api, records, self.disputes, url, environment.wall)
         self._records = records
         self._url = url.rstrip("/")
         self._wall = environment.wall
