@@ -16,7 +16,7 @@ from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.postgres import backlog, backlog_queries, schema, sequences
 from cartnet.postgres.older_releases import DECLARE_VERSION, REFUSE_OLDER_BACKUPS
 from cartnet.postgres.pictures import BulkPictures
-from cartnet.postgres.server_state import SELECT_STATE, ServerState
+from cartnet.postgres.server_state import MARK_OUTDATED, SELECT_STATE, ServerState
 from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
@@ -101,6 +101,11 @@ class BulkDatabase:
         """Return whether commits may have been lost since cartnet last ran here."""
         (row,) = self._connection.execute(SELECT_STATE.encode()).fetchall()
         return ServerState(*row).suggests_loss()
+
+    def mark_as_outdated(self) -> None:
+        """Make the next cartnet process treat this database as a restored backup."""
+        for statement in MARK_OUTDATED:
+            self._connection.execute(statement.encode())
 
     def now(self) -> int:
         """Return PostgreSQL's time in Unix seconds. All processes use this clock."""

@@ -45,6 +45,15 @@ SELECT_STATE: Final = (
 )
 """The query for a :class:`ServerState`."""
 
+MARK_OUTDATED: Final = (
+    f'UPDATE "{INVENTORY}".heartbeat'
+    f" SET seen_at = LEAST(seen_at, {NOW}::bigint - {QUICK_RESTART_SECONDS + 2})",
+    f'DELETE FROM "{INVENTORY}".checked_server',
+)
+"""The statements that make :meth:`ServerState.suggests_loss` true, even with
+``lossless_failover``.
+"""
+
 
 class ServerState(NamedTuple):
     """The evidence of what has happened to the server since the last heartbeat.

@@ -22,6 +22,7 @@ from typing import Final
 
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import digest
+from cartnet.server.marker_files import NUMBERS_TO_SKIP
 from cartnet.shop.books import ledger
 from cartnet.shop.books.commands import NumberDocuments
 from cartnet.shop.books.results import LedgerEntry
@@ -143,6 +144,7 @@ def main() -> None:
         fill_ledger(files.folder / "db" / "it0.db", options.orders)
         url = f"postgresql://postgres@127.0.0.1:{server.port}/shop"
         run_tool(files, "copy", "--to", url)
+        (files.folder / "db" / NUMBERS_TO_SKIP).unlink()  # Both are measured.
         server.sql("ALTER SYSTEM SET fsync = on; SELECT pg_reload_conf()")
         server.sql("VACUUM ANALYZE", "shop")
         for system, cluster in (("replicas", files), ("PostgreSQL", database)):

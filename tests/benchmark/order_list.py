@@ -22,6 +22,7 @@ from tempfile import TemporaryDirectory
 from timeit import repeat
 from typing import Final
 
+from cartnet.server.marker_files import NUMBERS_TO_SKIP
 from tests.benchmark import processes
 from tests.benchmark.books import IDLE_SECONDS, check_out_during
 from tests.benchmark.figures import Figure, Table
@@ -127,6 +128,7 @@ def main() -> None:
             engine = server.database(name)
             url = f"postgresql://postgres@127.0.0.1:{server.port}/{name}"
             run_tool(files, "copy", "--to", url)
+            (files.folder / "db" / NUMBERS_TO_SKIP).unlink()  # Both are measured.
             server.sql("VACUUM ANALYZE", name)
             table.add("replicas", column, measure(files, size))
             with temporary_cluster(Path(folder, name), GROUPS, engine=engine) as copy:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace
@@ -21,6 +22,11 @@ from tests.verification.offline.cluster_files import ClusterFiles, topology
 GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
 
 
+def without_advice(report: str) -> str:
+    """Return a copy's report without its last line about restarting the source."""
+    return re.sub(r"\n.*(source is started|start the source) again.*", "", report)
+
+
 class CopiedShop:
     """A stopped cluster's files, a database, and a directory to copy back into.
 
@@ -37,14 +43,15 @@ class CopiedShop:
 
     def copy(self) -> str:
         """Copy the files into the database."""
-        return into_database(self.source, self.engine, self._progress, os.urandom)
+        copied = into_database(self.source, self.engine, self._progress, os.urandom)
+        return without_advice(copied)
 
     def copy_back(self) -> str:
         """Copy the database into new files, and assert that they pass the check."""
         copied = into_files(self.target, self.engine, self._progress, os.urandom)
         report = check.run(self.target, self._progress)
         assert report.clean, "\n".join(report.lines())
-        return copied
+        return without_advice(copied)
 
     def file(self, replica: str) -> Path:
         return self.source.data / f"{replica}.db"

@@ -1,8 +1,9 @@
 """``cartnet copy``: copies a shop from replica files to PostgreSQL, or back.
 
 If the shop is stopped, the copy is complete and continues the shop's series of invoice
-numbers. If the shop is running, it goes on issuing numbers from that series, so the
-copy starts a new one.
+numbers. The source is then marked, so that it skips numbers if it is started again. If
+the shop is running, it goes on issuing numbers from that series, so the copy starts a
+new one.
 """
 
 from __future__ import annotations
@@ -13,7 +14,11 @@ from typing import TYPE_CHECKING, Final
 from cartnet.ops.backups.completeness import require_configured
 from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import find_replica_files
+from cartnet.postgres import bulk
+from cartnet.replication.cluster.address import split
 from cartnet.replication.storage.lock import LockHeldError, shared_lock
+from cartnet.server.marker_files import NUMBERS_TO_SKIP, read_group_row, write_durably
+from cartnet.shop.restores.skipped_numbers import SkipNumbers
 from cartnet.tools.backup.database import (
     database_destination,
     open_shop,
@@ -22,6 +27,7 @@ from cartnet.tools.backup.database import (
 )
 from cartnet.tools.backup.file_reader import find_shards, read_files
 from cartnet.tools.backup.file_writer import file_destination
+from cartnet.tools.backup.ownership import keeping_owners
 from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
 from cartnet.tools.backup.picture_references import describe_users, pictures_in_use
 from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
@@ -41,6 +47,14 @@ if TYPE_CHECKING:
 
 _STILL_RUNNING: Final = (
     "The source shop is still running: its later changes are not in the copy."
+)
+_MARKED: Final = (
+    "If the source is started again, it skips order numbers and begins a new series of"
+    " invoices."
+)
+_NOT_MARKED: Final = (
+    "Warning: never start the source again, because it would repeat the copy's order"
+    " and invoice numbers."
 )
 
 
@@ -89,8 +103,10 @@ def into_database(
     configured = _replica_topology(configuration).shards
     configuration, shards = find_shards(configuration)
     topology, check = configuration.topology, _PictureCheck()
+    is_running = False
 
     def settle(shop: ShopCopy) -> list[str]:
+        nonlocal is_running
         check.record_used(shop)
         notes = add_empty_shards(shop, token_bytes) + release_taken_names(shop)
         remove_shard_map(shop, configuration)
@@ -101,9 +117,12 @@ def into_database(
         ]
         progress("resolving pending orders")
         notes += settle_orders(shop, configuration.shop.terms)
-        if was_running or _is_any_locked(files.values()) or is_running_elsewhere():
+        is_running = (
+            is_running or _is_any_locked(files.values()) or is_running_elsewhere()
+        )
+        # With the marker, an earlier copy may already have continued the series.
+        if is_running or (configuration.data / NUMBERS_TO_SKIP).exists():
             notes += interrupt_invoice_series(shop.inventory, read_clock(url))
-            notes.append(_STILL_RUNNING)
         return notes
 
     pictures = read_pictures(configuration, replica_folders(configuration))
@@ -111,9 +130,33 @@ def into_database(
         url, topology, progress, "cartnet-copy-", check.record_copied(pictures)
     ) as destination:
         files = find_replica_files(configuration)
-        was_running = _is_any_locked(files.values())
+        is_running, now = _is_any_locked(files.values()), read_clock(url)
         read = partial(read_files, configuration, files, shards, progress)
-        return transfer_shop(topology, read, settle, destination) + check.warning()
+        summary = transfer_shop(topology, read, settle, destination) + check.warning()
+    note = _STILL_RUNNING if is_running else _mark_files(configuration, now)
+    return f"{summary}\n{note}"
+
+
+def _mark_files(configuration: Configuration, now: int) -> str:
+    """Make the copied files skip numbers at their next start, and return a note.
+
+    Only a single server heeds the marker, and only with data of a recent format.
+    """
+    data, names = configuration.data, configuration.topology.inventory.names
+    files = [data / f"{name}.db" for name in names]
+    row = read_group_row(files) if all(each.exists() for each in files) else None
+    hosts = {
+        split(each.address)[0] for each in configuration.topology.inventory.members
+    }
+    if row is None or row.version < SkipNumbers.since or len(hosts) > 1:
+        return _NOT_MARKED
+    try:
+        if not (data / NUMBERS_TO_SKIP).exists():
+            with keeping_owners(data):
+                write_durably(data / NUMBERS_TO_SKIP, b"%d\n" % now)
+    except OSError:
+        return _NOT_MARKED
+    return _MARKED
 
 
 def into_files(
@@ -131,19 +174,19 @@ def into_files(
     # Connect first, so that a wrong URL fails before the data folder is created.
     with open_shop(url, topology) as database:
         require_configured(database.shards(), configuration)
-        now, was_running = database.now(), database.is_in_use()
+        now, is_running = database.now(), database.is_in_use()
 
     check = _PictureCheck()
 
     def rebuild(shop: ShopCopy) -> list[str]:
+        nonlocal is_running
         check.record_used(shop)
         rebuild_counters(shop)
         with open_shop(url, topology) as database:
-            if was_running or database.is_in_use():
-                return [*interrupt_invoice_series(shop.inventory, now), _STILL_RUNNING]
-            # The database may have been restored from a backup since cartnet last ran.
-            # No server has then had the chance to start a new invoice series.
-            if database.suggests_loss():
+            is_running = is_running or database.is_in_use()
+            # The database may have been copied or restored since cartnet last ran. No
+            # server has then had the chance to start a new invoice series.
+            if is_running or database.suggests_loss():
                 return interrupt_invoice_series(shop.inventory, now)
         return []
 
@@ -157,7 +200,21 @@ def into_files(
         configuration, progress, token_bytes, "copying-", now=now, pictures=pictures()
     ) as destination:
         read = partial(read_database, url, progress)
-        return transfer_shop(topology, read, rebuild, destination) + check.warning()
+        summary = transfer_shop(topology, read, rebuild, destination) + check.warning()
+    # The move to PostgreSQL may have left its marker in this folder.
+    (configuration.data / NUMBERS_TO_SKIP).unlink(missing_ok=True)
+    note = _STILL_RUNNING if is_running else _mark_database(url)
+    return f"{summary}\n{note}"
+
+
+def _mark_database(url: str) -> str:
+    """Make the copied database skip numbers at its next use, and return a note."""
+    try:
+        with bulk.open_database(url, writes=True) as database:
+            database.mark_as_outdated()
+    except bulk.DatabaseUnusable:  # The role may be allowed only to read.
+        return _NOT_MARKED
+    return _MARKED
 
 
 def _replica_topology(configuration: Configuration) -> Topology:

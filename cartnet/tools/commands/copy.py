@@ -23,6 +23,10 @@ machines, first collect a majority of each group's files in one folder. Stop the
 before you move it, because changes made during the copy are not included. Nothing is
 overwritten, and each table is read back and verified. If a copy fails or is
 interrupted, run it again.
+
+The copy of a stopped shop continues its order and invoice numbers. So if the source is
+started again, it skips order numbers and begins a new series of invoices. Replicas on
+several hosts do not, and must stay off.
 """
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from tests.postgres.copied_orders import events
+from tests.postgres.copied_shop import without_advice
 from tests.released.files import PORTS, unpack
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
@@ -87,8 +88,11 @@ def test_files_of_the_first_release_are_copied(tmp_path: Path, engine: str) -> N
         assert "16 orders placed and 3 pending" in check(cluster)
 
         copied = copy(cluster, "--to", engine).partition(": ")[2]
-        assert copied == "11 users, 40 items, 18 orders\n"
-        assert copy(cluster, "--from", engine, "--data", "back").endswith(copied)
+        summary, warning = copied.splitlines()
+        assert summary == "11 users, 40 items, 18 orders"
+        assert warning.startswith("Warning: never start the source again")
+        back = copy(cluster, "--from", engine, "--data", "back")
+        assert without_advice(back).endswith(f"{summary}\n")
 
         assert "18 orders placed and 0 pending" in check(cluster, "--data", "back")
 

@@ -214,11 +214,45 @@ def test_copy_of_a_stopped_shop_continues_the_series(
     connected = "SELECT count(*) FROM pg_stat_activity WHERE datname = 'books_stopped'"
     eventually(lambda: server.sql(connected) == "0\n", "the server notices the exit")
 
-    assert WARNING not in run_tool(cluster, "copy", "--from", url, "--data", "back")
+    for file in cluster.folder.glob("db/*.db*"):
+        file.unlink()
+    assert WARNING not in run_tool(cluster, "copy", "--from", url)
 
-    with moved(cluster, "back") as shop:
+    with running(cluster) as shop:
         shop.sell()
         assert shop.numbers() == ["INV-1", "INV-2", "INV-3"]
+
+
+def test_the_source_of_a_copy_repeats_no_number(
+    cluster: ProcessCluster, server: Server
+) -> None:
+    """The shop is started on its former storage by mistake, after each move."""
+    url, again = server.database("books_source"), server.database("books_again")
+    cluster.warnings.append(r"warning  The shop .+ a new series of invoices.+\n")
+    invoices = []
+
+    def sell(engine: str | None) -> None:
+        use_engine(cluster, engine)
+        with running(cluster) as shop:
+            invoices.append(shop.sell()["number"])
+        use_engine(cluster, None)
+
+    with running(cluster) as shop:
+        shop.open_shop()
+        invoices.append(shop.sell()["number"])
+    assert WARNING not in run_tool(cluster, "copy", "--to", url)
+    assert WARNING in run_tool(cluster, "copy", "--to", again)
+    sell(url)
+    sell(None)
+    assert len(set(invoices)) == 3
+
+    connected = "SELECT count(*) FROM pg_stat_activity WHERE datname = 'books_source'"
+    eventually(lambda: server.sql(connected) == "0\n", "the server notices the exit")
+    run_tool(cluster, "copy", "--from", url, "--data", "back")
+    with moved(cluster, "back") as shop:
+        assert shop.sell()["number"] == "INV-3"
+    sell(url)
+    assert len({*invoices, "INV-3"}) == 5
 
 
 def test_copy_of_a_running_shop_starts_a_series(
