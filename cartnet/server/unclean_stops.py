@@ -45,8 +45,9 @@ INTERRUPTION_SECONDS_MAX: Final = 3600
 _RECORD_SECONDS: Final = 60.0
 
 _SKIPPED: Final = (
-    "The shop was off for over an hour without a clean stop, so its data may be a"
-    " snapshot. It has skipped some order numbers, and begins a new series of invoices."
+    "The shop was off for over an hour without a clean stop, or cartnet copy has moved"
+    " it to PostgreSQL, so this data may lack newer orders. It has skipped some order"
+    " numbers, and begins a new series of invoices."
     f" See {cite_manual('operator/repair', 'After a long interruption')}."
 )
 

@@ -182,8 +182,9 @@ For the manual:
     That backup is never deleted. This problem ends when you restore the shop, or delete
     that backup.
 :kind numbers_warning: A single server has skipped order numbers, and begun a new series
-    of invoices, because it was off for over an hour without a clean stop. If
-    ``[mail] owner`` is set, the owner gets a mail instead.
+    of invoices, because it was off for over an hour without a clean stop, or was
+    started again after ``cartnet copy``. If ``[mail] owner`` is set, the owner gets a
+    mail instead.
 :kind disk: The disk of a host's data, log or backup folder has less than 10% and less
     than 20 GiB free. Or less than 10% and fewer than 100,000 of its inodes are free.
     PostgreSQL's own disk is not measured.
