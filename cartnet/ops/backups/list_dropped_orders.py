@@ -14,13 +14,17 @@ import re
 import sqlite3
 import sys
 import zipfile
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, Final
 
 _SHARD_FILE: Final = re.compile(r"([^.]+)r\d+\.db")
-_PLACED: Final = re.compile(rb'"finish_checkout".*?"order":"([^"]+)".*?"taken"')
-_NUMBER: Final = re.compile(rb'"number":(\d+)')
+
+_SEPARATOR: Final = b"\x1e"
+"""Separates the entries in one row of a log."""
+
+_MAIL_COMMANDS: Final = ("_mail", "_review_request")
+"""The endings of the names of commands that only keep track of an order's mails."""
 
 Rows = dict[str, list[list[Any]]]
 
@@ -37,39 +41,69 @@ def read_backup(backup: Path, shard: str) -> Rows:
     return found
 
 
-def find_dropped(database: Path, kept: Rows) -> set[tuple[int, str]]:
-    """Return an order number and a line for each change that only a replica has.
-
-    :raises sqlite3.Error: if the file is damaged.
-    """
+def connect(database: Path) -> closing[sqlite3.Connection]:
     database = database.resolve()
     # Without a write-ahead log, "immutable" keeps SQLite from creating one.
     mode = "mode=ro" if Path(f"{database}-wal").exists() else "immutable=1"
-    with closing(sqlite3.connect(f"{database.as_uri()}?{mode}", uri=True)) as file:
+    return closing(sqlite3.connect(f"{database.as_uri()}?{mode}", uri=True))
+
+
+def read_applied_index(database: Path) -> int:
+    """Return the index of the last entry that a replica's tables have, or 0."""
+    with suppress(sqlite3.Error), connect(database) as file:
+        for (index,) in file.execute("SELECT applied_index FROM hard_state"):
+            return int(index)
+    return 0
+
+
+def read_order_commands(file: sqlite3.Connection, after: int) -> list[dict[str, Any]]:
+    """Return the commands after a log index that name an order.
+
+    :raises ValueError: if the log is damaged.
+    """
+    commands = []
+    query = "SELECT idx, command FROM log WHERE idx > ?"  # A row has its last index.
+    for last, row in file.execute(query, (after,)):
+        for entry in map(json.loads, row.split(_SEPARATOR)[after - last :]):
+            # The other entries are no-ops, and changes of the format or the members.
+            if isinstance(entry, list) and isinstance(entry[1].get("order"), str):
+                commands.append(entry[1])
+    return commands
+
+
+def find_dropped(database: Path, kept: Rows, applied: int) -> set[tuple[int, str]]:
+    """Return an order number and a line for each change that only a replica has.
+
+    :param applied: the last log index that the tables of any replica have. After a
+        crash, the later changes are only in the log.
+    :raises sqlite3.Error: if the file is damaged.
+    :raises ValueError: if its log is damaged.
+    """
+    with connect(database) as file:
         columns = [row[1] for row in file.execute("PRAGMA table_info(orders)")]
         orders = dict(
             file.execute("SELECT order_id, number FROM orders WHERE placed_at > 0")
         )
-        # The tables lack the log's last entries.
-        for (command,) in file.execute(
-            "SELECT command FROM log, hard_state WHERE idx > applied_index"
-        ):
-            if placed := _PLACED.search(command):
-                number = _NUMBER.search(command)
-                orders[placed[1].decode()] = int(number[1]) if number else None
         events = file.execute(
             "SELECT order_id, e.number, what FROM order_events e"
             " JOIN orders ON log_index = order_index"
         ).fetchall()
+        commands = read_order_commands(file, applied)
     id_at, time_at = columns.index("order_id"), columns.index("placed_at")
     kept_ids = {row[id_at] for row in kept["orders"] if row[time_at]}
     kept_events = {row[0] for row in kept["order_events"]}
-    changes = [(id_, "placed") for id_ in orders.keys() - kept_ids]
-    changes += [
-        (id_, what.replace("_", " "))
-        for id_, number, what in events
-        if id_ in kept_ids and number not in kept_events
+    changes = [(id_, what) for id_, number, what in events if number not in kept_events]
+    for command in commands:
+        id_, name = command["order"], command["do"]
+        if name == "finish_checkout":
+            if "taken" in command["decision"].values():
+                orders[id_] = command["decision"].get("number")
+        elif not name.endswith(_MAIL_COMMANDS):
+            changes.append((id_, name))
+    changes = [
+        (id_, what.replace("_", " ")) for id_, what in changes if id_ in kept_ids
     ]
+    changes += [(id_, "placed") for id_ in orders.keys() - kept_ids]
     return {
         (orders.get(id_) or 0, f"  order {orders.get(id_) or '-'} ({id_}): {what}")
         for id_, what in changes
@@ -84,10 +118,11 @@ def main(backup: str, data: str) -> int:
     dropped: set[tuple[int, str]] = set()
     for shard, paths in shards.items():
         kept = read_backup(Path(backup), shard)
+        applied = max(map(read_applied_index, paths))
         for path in paths:
             try:
-                dropped |= find_dropped(path, kept)
-            except sqlite3.Error as error:
+                dropped |= find_dropped(path, kept, applied)
+            except (sqlite3.Error, ValueError) as error:
                 dropped.add(
                     (0, f"  any orders in {path}, which is unreadable: {error}")
                 )

@@ -221,6 +221,8 @@ def test_new_order_is_dropped_only_on_request(cluster, orders, tmp_path, is_kill
     cluster.wait_until_upgraded()
     lost = buy(cluster)
     cluster.kill("all") if is_killed else cluster.stop()
+    # The older release would log a stale PID file as a critical error.
+    (cluster.folder / "twistd.pid").unlink(missing_ok=True)
     use(cluster, LATEST)
     older, link = tmp_path / "older", tmp_path / "link"
     older.mkdir()
