@@ -16,9 +16,12 @@ from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 
-Kind = Literal["token", "webhook", "staff", "login", "account", "order", "unsubscribe"]
+Kind = Literal[
+    "token", "webhook", "staff", "login", "account", "order", "unsubscribe", "consent"
+]
 """The kinds of subject. ``login`` is a changed password, email address or second
-factor, and ``staff`` is a loss of rights. The others were removed or erased.
+factor, ``staff`` is a loss of rights, and ``consent`` is an order's marketing consent
+that an unsubscribe has voided. The others were removed or erased.
 """
 
 Key = tuple[str, int]

@@ -84,6 +84,8 @@ def _remove_consent(
         encoded = contacts.encode(replace(contact, marketing_consent=None))
         order = replace(order, contact=encoded)
         events.record(tables, now, order, "corrected", command.by, unmailed=True)
+        # The address's record may be erased, and then cannot void it after a restore.
+        revocations.record(tables, "consent", order.order_id, order.placed_at or 0, now)
 
 
 INVENTORY: Final = Part(

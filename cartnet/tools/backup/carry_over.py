@@ -24,6 +24,7 @@ from cartnet.shop.accounts.totp.tables import FactorRow, OneTimeCodeRow
 from cartnet.shop.customers import deletion, guest_data, released_names
 from cartnet.shop.machines import daily_notices
 from cartnet.shop.machines.revocations import Key, Kind, RevocationRow, hash_subject
+from cartnet.shop.orders import contacts
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
@@ -116,6 +117,10 @@ def carry_over(shop: ShopCopy, later: Iterable[LaterGroup], made_at: int) -> lis
     ]
 
 
+def _describe(order: OrderRow) -> str:
+    return f"order {order.number or '-'} ({order.order_id})"
+
+
 class _CarryOver:
     """Applies one group's later records. Its steps yield a line for each change.
 
@@ -149,6 +154,7 @@ class _CarryOver:
             yield from self._repeat_unsubscribes()
         elif self._records:
             yield from self._erase_orders()
+            yield from self._remove_consents()
         if self._records:
             for account in self._tables.select(AccountRow, "TRUE ORDER BY username"):
                 if self._has("account", account.username, account.created_at):
@@ -228,7 +234,7 @@ class _CarryOver:
             # A clone or a snapshot may have given this id to another order.
             if order.placed_at and not self._has("order", id_, order.placed_at):
                 continue
-            name = f"order {order.number or '-'} ({id_})"
+            name = _describe(order)
             if guest_data.open_ids(tables, now, [order]):
                 self._warn(
                     f"The customer of {name} was erased later, but the order is open in"
@@ -239,6 +245,25 @@ class _CarryOver:
             if not self._has_orders(order.username):
                 released_names.forget(tables, order.username)
             yield f"erased the customer's data in {name}"
+
+    def _remove_consents(self) -> Iterator[str]:
+        """Remove the voided consents, and those of erased customers' open orders."""
+        self._tables.flush()
+        query = (
+            "SELECT log_index, order_id, placed_at FROM orders"
+            " WHERE contact LIKE '%marketing_consent%' ORDER BY 1"
+        )
+        for index, id_, placed_at in self._copy.cursor.execute(query).fetchall():
+            key = id_, placed_at or 0
+            if not (self._has("consent", *key) or self._has("order", *key)):
+                continue
+            order = self._tables.get(OrderRow, index)
+            assert order is not None, "the query just returned this order"
+            contact = contacts.decode_stored(order.contact)
+            if contact.marketing_consent is not None:
+                encoded = contacts.encode(replace(contact, marketing_consent=None))
+                self._tables.put(replace(order, contact=encoded))
+                yield f"removed the marketing consent from {_describe(order)}"
 
     def _has_orders(self, username: str) -> bool:
         return bool(self._tables.select(OrderRow, "username = ? LIMIT 1", username))

@@ -18,12 +18,15 @@ from cartnet.shop.accounts.commands import (
     SetPassword,
 )
 from cartnet.shop.accounts.totp.commands import BeginTotp
+from cartnet.shop.checkout.commands import BeginCheckout, FinishCheckout
+from cartnet.shop.orders import contacts
 from cartnet.shop.orders.commands import MarkOrder
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.unsubscribes.commands import (
     EraseUnsubscribe,
     FinishUnsubscribe,
     RecordUnsubscribe,
+    RemoveConsent,
 )
 from cartnet.shop.webhooks.commands import PutWebhook, RemoveWebhook
 from tests.replication.storage.doubles import sqlite
@@ -34,6 +37,9 @@ pytestmark = pytest.mark.standard
 
 CARRIED = "were carried over"
 EMAIL = "ada@example.com"
+CONSENTING = contacts.encode(
+    contacts.StoredContact(email=EMAIL, marketing_consent="Email me.")
+)
 
 
 class Shop(StoppedShop):
@@ -59,6 +65,19 @@ class Shop(StoppedShop):
         for index in (7, 11, 15):
             command = MarkOrder(None, None, f"id-of-s2-{index}", "shipped", by="boss")
             assert self.s2(command).delivery == "shipped"
+
+    def order_with_consent(self, name):
+        self.files.add(name, "s2", "B", None)
+        begun = self.s2(
+            BeginCheckout(f"session-of-{name}", None, None, contact=CONSENTING)
+        )
+        self.s2(FinishCheckout(begun.order, self.files.take("s2", begun)))
+        return begun.order
+
+    def list_consents(self):
+        """Return the restored orders that have a marketing consent."""
+        query = "SELECT order_id FROM orders WHERE contact LIKE '%marketing_consent%'"
+        return [order for (order,) in self.query("s2r0", query)]
 
     def delete(self, name):
         assert self.s2(DeleteAccount(name)).done
@@ -205,6 +224,36 @@ def test_erased_address_leaves_the_list_of_unsubscribes(shop):
 
     assert EMAIL not in shop.restore_elsewhere(file)
     assert shop.query("it0", "SELECT email FROM unsubscribes") == []
+
+
+def test_consent_stays_removed_after_the_unsubscribe_was_erased(shop):
+    order, other = (shop.order_with_consent("bob") for _ in range(2))
+    file = shop.back_up("earlier.backup")
+    shop.it(RecordUnsubscribe(EMAIL))
+    shop.s2(RemoveConsent(order, contacts.digest(CONSENTING)))
+    shop.it(EraseUnsubscribe(EMAIL, 0))
+    shop.back_up("later.backup")
+
+    report = shop.restore_elsewhere(file)
+
+    assert shop.list_consents() == [other]
+    assert f"removed the marketing consent from order - ({order})" in report
+    assert shop.query("it0", "SELECT email FROM unsubscribes") == []
+
+
+def test_open_order_of_an_erased_customer_loses_its_consent(shop):
+    shop.files.register("eve", "s2")
+    order = shop.order_with_consent("eve")
+    file = shop.back_up("earlier.backup")
+    shop.s2(MarkOrder(None, None, order, "shipped", by="boss"))
+    shop.delete("eve")
+    shop.back_up("later.backup")
+
+    assert "but the order is open" in shop.restore_elsewhere(file)
+
+    assert shop.list_consents() == []
+    query = "SELECT username FROM orders WHERE contact LIKE '%ada@example.com%'"
+    assert shop.query("s2r0", query) == [("eve",)]
 
 
 def test_clones_namesake_and_order_are_not_mistaken(shop, tmp_path):
