@@ -46,6 +46,20 @@ class LaterData:
         self.losses |= find_losses(kept, file, is_copy=is_copy)
         self.read(file)
 
+    def compare_with_clone(self, kept: Path, file: Path, address: str) -> None:
+        """List the changes that only a clone has made, but carry none of them over.
+
+        A test copy may have other passwords, and may have erased the real customers.
+
+        :param address: the clone's chain in the bucket, which ``file`` was saved from.
+        """
+        self.losses |= find_losses(kept, file, is_copy=True)
+        self.highest_number = max(self.highest_number, find_highest_in_backup(file))
+        self.warnings.append(
+            f"Warning: {address} is a second server's backup, so its revocations,"
+            " erasures and unsubscribes are not carried over. Repeat any real ones."
+        )
+
     def drops_orders(self) -> bool:
         """Return whether an order, a payment or a change of an order is dropped.
 

@@ -21,6 +21,7 @@ from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader, SeveralShops, format_time
 from cartnet.ops.backups.offsite.lost_chains import (
     find_newest_end,
+    is_of_second_server,
     list_lost,
     list_other_copies,
 )
@@ -156,6 +157,7 @@ def compare_with_bucket(
     :raises ToolError: if the bucket cannot be read.
     """
     assert configuration.offsite is not None
+    progress("looking for later changes in the bucket")
     reader, _ = _open(configuration, configuration.offsite.bucket)
     with zipfile.ZipFile(kept) as archive:
         shop = read_group_ids(archive)[configuration.topology.inventory.name]
@@ -167,11 +169,9 @@ def compare_with_bucket(
     ends = filter(None, (find_newest_end(reader, each) for each in copies))
     newer = [end.path for end in ends if end.time >= made_at]
     with temporary_folder(configuration) as folder:
-        file = folder / "latest.backup"
         chains = _ChainDownloader(reader, folder, progress)
         for path in sorted({*lost, *newer}):
-            chains.save(reader.choose(path), None, file, pictures=False)
-            later.compare(kept, file, is_copy=True)
+            chains.compare(kept, reader.choose(path), later, is_copy=True)
 
 
 def _warn_of_newer_copies(
@@ -253,6 +253,25 @@ class _ChainDownloader:
                 replay.write_to(BackupWriter(archive, credentials=True))
         return replay.outcome
 
+    def compare(
+        self, kept: Path, chain: StoredChain, later: LaterData, *, is_copy: bool
+    ) -> Outcome:
+        """Add a chain's last state to ``later``.
+
+        :param is_copy: whether the chain may lack some of the changes in ``kept``.
+        """
+        file = self.folder / "latest.backup"
+        try:
+            outcome = self.save(chain, None, file, pictures=False)
+            if is_of_second_server(self.reader, chain.path):
+                address = f"{self.reader.bucket.url}/{chain.path}"
+                later.compare_with_clone(kept, file, address)
+            else:
+                later.compare(kept, file, is_copy=is_copy)
+        finally:
+            file.unlink(missing_ok=True)
+        return outcome
+
     def compare_with_later(
         self,
         kept: Path,
@@ -265,7 +284,6 @@ class _ChainDownloader:
 
         :param saved_at: the time of the state in that file.
         """
-        file = self.folder / "latest.backup"
         try:
             for shop in self._list_copies(chain):
                 latest = self.reader.choose(shop)
@@ -274,8 +292,7 @@ class _ChainDownloader:
                 is_readable = latest.last_round is not None or not latest.rounds
                 if is_readable and latest.last_time < (until or saved_at):
                     continue
-                outcome = self.save(latest, None, file, pictures=False)
-                later.compare(kept, file, is_copy=shop != chain.shop)
+                outcome = self.compare(kept, latest, later, is_copy=shop != chain.shop)
                 later.warnings += [
                     f"Warning: The orders of shard {name} after {format_time(since)}"
                     " cannot be listed, because it did not answer."
@@ -287,8 +304,6 @@ class _ChainDownloader:
             later.warnings.append(
                 f"Warning: {which} orders after that time cannot be listed. {reason}"
             )
-        finally:
-            file.unlink(missing_ok=True)
 
     def _list_copies(self, chain: StoredChain) -> list[str]:
         """Return a chain's shop, and then the other copies of that shop.

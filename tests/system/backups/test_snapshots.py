@@ -340,13 +340,14 @@ def test_snapshot_with_the_orders_of_an_older_chain_is_refused(shop):
         ]
 
 
-def run_beside_a_clone(cluster, act):
+def run_beside_a_clone(cluster, act, act_in_clone=lambda staff: None):
     """Clone a running shop, act in it, kill it, and let the clone sell more.
 
     The two share their ports, so they take turns. Each has a bucket of its own, and the
     clone's chain is then added to the shop's.
 
     :param act: called with a bookkeeper and an order from before the clone.
+    :param act_in_clone: called with a bookkeeper of the clone.
     """
     data, real, clone = (cluster.folder / name for name in ("db", "real", "clone"))
     bucket = cluster.folder.with_name("bucket")
@@ -367,6 +368,8 @@ def run_beside_a_clone(cluster, act):
     shops_bucket = bucket.rename(cluster.folder / "shops-bucket")
     (cluster.folder / "clones-bucket").rename(bucket)
     cluster.start_all()
+    with bookkeeper(cluster) as staff:
+        act_in_clone(staff)
     sell(cluster, 3)
     wait_until_uploaded(cluster)
     cluster.stop()
@@ -392,6 +395,27 @@ def test_shop_with_a_sale_that_its_clone_lacks_opens(shop, pays):
         assert "A second server has run a copy of this shop" in cluster.logs()
         assert "snapshot" not in (cluster.folder / "logs" / "cartnet.log").read_text()
         assert not (cluster.folder / "db" / REFUSAL_FILE).exists()
+
+
+def test_restore_carries_nothing_over_from_a_second_server(shop):
+    with shop() as cluster:
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.staff("create_token", name="erp", rights=["orders"])
+        cluster.stop()
+        run_beside_a_clone(
+            cluster,
+            lambda staff, _: staff.buy(),
+            lambda staff: staff.staff("remove_token", name="erp"),
+        )
+        cluster.start_all()
+        eventually(lambda: ("backup_ahead", "") in listed(cluster), "the problem", 0.2)
+        cluster.stop()
+
+        report = run_tool(cluster, "restore", "--drop-changes", "--replace", "db")
+
+        assert "revoked token" not in report
+        assert "is a second server's backup" in report
 
 
 def test_three_hosts_with_a_sale_that_their_clone_lacks_open_at_a_restart(shop):
