@@ -171,8 +171,8 @@ class Record(msgspec.Struct):
         :param restored: ignore the random prefix that each restore gives to cursors.
         """
         both = [self.current_answers(shop), self._stable(self.answers)]
-        if not shop.runs_release:
-            _deduct_test_payment(both[1])
+        if not shop.runs_release and "test payment" in self.orders:
+            _deduct_test_payment(both[1], self.orders["test payment"])
         if restored:
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
         if restored or shop.server is not None:
@@ -209,22 +209,23 @@ class Record(msgspec.Struct):
         return {k: self._stable(v) for k, v in value.items() if k not in late}
 
 
-def _deduct_test_payment(answers: list[dict[str, Any]]) -> None:
-    """Take the shop's one test payment out of the recorded sales figures.
+def _deduct_test_payment(answers: list[dict[str, Any]], order_id: str) -> None:
+    """Take an order that has no source out of the recorded sales figures.
 
-    Releases up to 0.13.0 counted it as revenue. Its order has no source.
+    Releases up to 0.13.0 counted a test payment as revenue.
     """
     results = [each["ok"] for each in answers if isinstance(each.get("ok"), dict)]
-    days = [
-        d for each in results for s in each.get("sales", ()) for d in s.get("days", ())
-    ]
-    for day in days:
-        if amount := day.pop("test_amount", 0):
-            day["amount"] -= amount
-            day["orders"] -= 1
-            for unknown in (each["unknown"] for each in results if "unknown" in each):
-                unknown["revenue"][0]["amount"] -= amount
-                unknown["orders"] -= 1
+    order = next(each for each in results if each.get("id") == order_id)
+    for result in results:
+        for currency in result["sales"] if "to_pack" in result else ():
+            for day in currency["days"]:
+                if day["since"] <= order["placed_at"] < day["until"]:
+                    day.pop("test_amount", None)
+                    day["amount"] -= order["total"]
+                    day["orders"] -= 1
+        if "unknown" in result:
+            result["unknown"]["revenue"][0]["amount"] -= order["total"]
+            result["unknown"]["orders"] -= 1
 
 
 def install(shop: Shop, folder: Path) -> Record:
