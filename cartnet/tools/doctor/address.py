@@ -122,7 +122,7 @@ def check_address(configuration: Configuration) -> Iterator[Finding]:
             has_checked_proxy = True
             yield check_headers(info, site.host, is_https=site.scheme == "https")
             yield check_websocket(server, site.origin)
-            yield check_metrics(server, is_local=is_loopback(site.name), info=info)
+            yield check_metrics(server, ip, is_local=is_loopback(site.name), info=info)
 
 
 def _check_server(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from http import HTTPStatus
 from typing import TYPE_CHECKING, Final
 
+from cartnet.replication.cluster.address import is_loopback
 from cartnet.tools.doctor.findings import Finding, failed, ok
 from cartnet.tools.doctor.http import describe
 
@@ -81,22 +82,30 @@ def check_websocket(server: WebServer, origin: str) -> Finding:
 
 
 def check_metrics(
-    server: WebServer, *, is_local: bool, info: ConnectionInfo
+    server: WebServer, ip: str, *, is_local: bool, info: ConnectionInfo
 ) -> Finding:
     """Check that strangers cannot read ``/metrics``.
 
+    :param ip: the IP address to which ``server`` connects.
     :param is_local: whether the address itself is one that only this machine reaches.
     """
     if is_local and not info.is_proxied and info.host == server.host:
         return ok("metrics", "Only this machine can reach this address.")
-    try:
-        response = server.get("/metrics")
-    except OSError:  # Some proxies block a path by closing the connection.
-        response = None
-    if response and response.status == HTTPStatus.OK and b"cartnet_" in response.body:
+    # A TCP forwarder passes on any Host header. But if the shop's name resolves to
+    # loopback here, a request for localhost may really be a local one.
+    hosts = [server.host] if is_loopback(ip) else [server.host, "localhost"]
+    if any(_serves_metrics(server, host) for host in hosts):
         return failed(
             "metrics",
             "Anyone can read /metrics, because cartnet mistakes the proxy's requests"
             " for local ones. Make the proxy pass on Host and set X-Forwarded-For.",
         )
     return ok("metrics", "/metrics is closed to the public.")
+
+
+def _serves_metrics(server: WebServer, host: str) -> bool:
+    try:
+        response = server.get("/metrics", {"Host": host})
+    except OSError:  # Some proxies block a path by closing the connection.
+        return False
+    return response.status == HTTPStatus.OK and b"cartnet_" in response.body

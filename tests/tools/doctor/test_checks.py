@@ -21,6 +21,7 @@ from cartnet.tools.doctor.command import (
     list_secrets,
 )
 from cartnet.tools.doctor.findings import failed, ok, warning
+from cartnet.tools.doctor.proxy import check_metrics
 from cartnet.tools.doctor.runner import Check, run_checks
 from cartnet.tools.doctor.services import check_mail
 from cartnet.tools.doctor.shop import _list_problems
@@ -168,3 +169,16 @@ cartnet_problem{kind="checkouts",subject=""} 1
     assert list(_list_problems(SimpleNamespace(engine=None), server, "Act.")) == [
         failed("problems", "Checkouts are failing. The log gives the cause. Act.")
     ]
+
+
+@pytest.mark.parametrize(("ip", "is_open"), [("192.0.2.1", True), ("127.0.1.1", False)])
+def test_metrics_behind_a_tcp_forwarder(ip, is_open):
+    """A visitor can name any host. On loopback, the doctor itself counts as local."""
+
+    def get(path, headers=None):
+        status = 200 if headers == {"Host": "localhost"} else 401
+        return SimpleNamespace(status=status, body=b"cartnet_up 1")
+
+    server = SimpleNamespace(get=get, host="shop.example")
+    finding = check_metrics(server, ip, is_local=False, info=None)
+    assert ("Anyone can read /metrics" in finding.text) == is_open
