@@ -58,7 +58,7 @@ class OperatorPage {
     this.slips = new PackingSlips(this.shop);
     this.navigation = new Navigation(byId("nav"), byId("cluster-nav"));
     this.settingsMenu = new SettingsMenu((hash) => this.navigation.mayOpen(hash));
-    setText(byId("shop-name"), this.#shopName);
+    this.#drawShopName();
     byId("theme").append(themeSwitch());
     byId("theme-below").append(themeSwitch()); // Used when the header is too narrow.
     byId("connect").addEventListener("click", () => this.socket.retryNow());
@@ -102,8 +102,13 @@ class OperatorPage {
     return this.shop.info?.name ?? document.documentElement.dataset.shop ?? "cartnet";
   }
 
-  #onShopChange() {
+  #drawShopName() {
     setText(byId("shop-name"), this.#shopName);
+    byId("home-link").setAttribute("aria-label", `${this.#shopName}, shop administration`);
+  }
+
+  #onShopChange() {
+    this.#drawShopName();
     this.#setTitle(byId("title").textContent);
     this.#views?.current?.draw();
     if (this.#stopWatches.length) showCurrencyNotice(this.shop);

@@ -277,6 +277,7 @@ class ReplicaNode {
       ),
       svg("text", { class: "node-name", y: 4 }, replica.name),
       this.badgeBox,
+      " ", // Keeps the name and the caption apart when they are read as text.
       this.caption,
     );
     this.element.addEventListener("click", () => onreplica(this.name, this.element));
@@ -315,7 +316,7 @@ class ReplicaNode {
       "aria-label",
       state === "alive"
         ? `${rest.name}, ${caption} of ${groupName({ name: group })}, alive, term ${term}${behind}`
-        : `${rest.name} of ${groupName({ name: group })}, ${stateLabel}`,
+        : `${rest.name}, ${caption} replica of ${groupName({ name: group })}`,
     );
   }
 }
