@@ -132,7 +132,9 @@ def test_kill_and_restart_a_leader(browsers: Browsers, shop: ShopHelper) -> None
     expect(modal.get_by_role("textbox")).to_have_count(0)
     modal.get_by_role("button", name="Kill s1r0").click()
 
-    expect(node(page, "s1r0")).to_have_attribute("aria-label", "s1r0 of s1, dead")
+    expect(node(page, "s1r0")).to_have_attribute(
+        "aria-label", "s1r0, dead replica of s1"
+    )
     expect(node(page, "s1r0")).to_contain_text("dead")
     expect_leader(page, "s1r1")
     card = page.get_by_role("article", name="s1")
@@ -371,7 +373,7 @@ def test_available_commands_and_predicted_effects(
         """({ predictEffect, availableCommands }) => {
             const group = (kind, alive, leader) => ({
                 name: kind === "inventory" ? "it" : "s1", kind, alive, leader,
-                majority: 2, members: ["r0", "r1", "r2"],
+                majority: 2, members: ["r0", "r1", "r2"], learners: [],
             });
             const r0 = (state) => ({ name: "r0", state });
             return {

@@ -9,7 +9,7 @@ from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import open_page
 from tests.browser.order_pages import order_row
 
-COUNTS = {"To pack": 6, "Packed": 1, "Refund due": 1, "On hold": 3, "Unpaid": 1}
+COUNTS = {"To pack": 5, "Packed": 1, "Refund due": 1, "On hold": 4, "Unpaid": 1}
 
 
 @pytest.fixture(scope="module")
@@ -21,7 +21,7 @@ def busy(chromium, shop_folders):
 @pytest.fixture
 def page(busy):
     with open_page(busy.browsers, busy.shop, "orders") as page:
-        expect(tab(page, "To pack 6")).to_be_visible()
+        expect(tab(page, "To pack 5")).to_be_visible()
         yield page
 
 
@@ -68,6 +68,7 @@ def test_marks(page, busy):
         "withdrawn": ["Withdrawal"],
         "paid": [],
     }
+    tab(page, "All").click()
     for state, labels in marks.items():
         row = order_row(page, busy.orders[state])
         expect(row.locator(".order-mark, .bad")).to_have_text(labels)
@@ -85,7 +86,7 @@ def test_three_orders_fit_on_a_phone_below_the_warnings(page):
 
 def test_current_tab_stays_in_view_on_a_phone(busy):
     with open_page(busy.browsers, busy.shop, "orders?show=all", width=390) as page:
-        expect(tab(page, "To pack 6")).to_be_visible()
+        expect(tab(page, "To pack 5")).to_be_visible()
         expect(tab(page, "All")).to_be_in_viewport(ratio=0.99)
 
 
