@@ -23,8 +23,8 @@ from cartnet.server.marker_files import (
     read_group_row,
     write_durably,
 )
+from cartnet.shop.books.skipped_numbers import SkipNumbers
 from cartnet.shop.jobs.base import POLL_SECONDS
-from cartnet.shop.restores.skipped_numbers import SkipNumbers
 from cartnet.supervisor.periodic_check import PeriodicCheck
 
 if TYPE_CHECKING:

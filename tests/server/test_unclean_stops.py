@@ -17,10 +17,10 @@ from cartnet.config.placement import ProcessPlan
 from cartnet.replication.objects.group import GroupRow
 from cartnet.server.marker_files import NUMBERS_TO_SKIP, RUNNING
 from cartnet.server.unclean_stops import RunRecorder, SkippingStore
+from cartnet.shop.books.skipped_numbers import SkipNumbers
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.notifications.mails.notice_mail import notice_mail
 from cartnet.shop.restores.commands import FinishRestoreReview
-from cartnet.shop.restores.skipped_numbers import SkipNumbers
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.memory import counting_bytes, memory_seams, quiet
 

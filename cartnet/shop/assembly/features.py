@@ -106,8 +106,8 @@ from cartnet.shop.preorders import delays as preorder_delays
 from cartnet.shop.preorders.list_route import PreorderListRoute
 from cartnet.shop.preorders.routes import PreorderRoutes
 from cartnet.shop.pricing import calls as pricing_calls
+from cartnet.shop.pricing import decimal_point, pickup_rates
 from cartnet.shop.pricing import machine as pricing_machine
-from cartnet.shop.pricing import pickup_rates
 from cartnet.shop.pricing.handlers import PricingHandlers, QuoteHandlers
 from cartnet.shop.pricing.routes import PricingRoutes
 from cartnet.shop.product_ids import calls as product_ids_calls
@@ -269,6 +269,7 @@ FEATURES: Final = (
             i.shop,
             i.currency,
             pickup_rates.encode_for_carts,
+            decimal_point.check_change,
             has_stripe=i.has_stripe,
             has_mail=i.subscribers.has_mail,
         ),

@@ -25,7 +25,7 @@ from cartnet.shop.assembly.feature import InInventory
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.notifications.subscriber_list import SubscriberList
 from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
-from cartnet.shop.settings.decimal_point import refuse_change_in_file
+from cartnet.shop.pricing.decimal_point import refuse_change_in_file
 from cartnet.shop.settings.opening import close_new_shop
 from cartnet.shop.settings.shop_currency import ShopCurrency
 

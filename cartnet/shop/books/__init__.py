@@ -14,6 +14,7 @@ Read in this order::
     tables.py          the inventory's ledger and series
     commands.py        the commands of the inventory and of the shards
     series.py          starts series of invoice numbers, and picks one per document
+    skipped_numbers.py  skips numbers that another copy of the shop may have used
     ledger.py          numbers documents, and repairs the ledger after data was lost
     shard_rules.py     a shard's side: lists, finishes and erases documents
     letterhead.py      copies the settings into an invoice

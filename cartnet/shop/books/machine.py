@@ -14,6 +14,7 @@ from cartnet.shop.books.commands import (
     ReconcileLedger,
     StartInvoiceSeries,
 )
+from cartnet.shop.books.skipped_numbers import skip_numbers
 from cartnet.shop.books.tables import LedgerRow, SeriesRow
 from cartnet.shop.documents.tables import BooksRow, DocumentRow
 from cartnet.shop.machines import idempotency
@@ -59,5 +60,5 @@ def _erase_buyers(
 SHARD: Final = Part((DocumentRow,), (_finish, _erase_buyers))
 
 INVENTORY: Final = Part(
-    (BooksRow, SeriesRow, LedgerRow), (_start_series, _number, _reconcile)
+    (BooksRow, SeriesRow, LedgerRow), (_start_series, _number, _reconcile, skip_numbers)
 )

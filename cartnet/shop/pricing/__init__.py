@@ -22,5 +22,6 @@ Read in this order::
     commands.py           the command that records it
     rules.py              applies that command in the state machine
     machine.py            lists the tables, and passes each command to its rule
+    decimal_point.py      refuses other decimals while the shop has prices of its own
     currency_recorder.py  the leader's task that proposes that command
 """

@@ -16,5 +16,4 @@ Read in this order::
     handlers.py  handles the internal calls
     routes.py    gathers the review at a balancer
     job.py       carries the review between the inventory and the shards
-    skipped_numbers.py  skips numbers after a start that may be from a snapshot
 """

@@ -14,7 +14,6 @@ from cartnet.shop.restores.commands import (
     FollowRestoreReview,
     ReportRecovery,
 )
-from cartnet.shop.restores.skipped_numbers import skip_numbers
 
 
 def _finish(tables: Tables, index: int, now: int, command: FinishRestoreReview) -> None:
@@ -33,4 +32,4 @@ def _follow(tables: Tables, index: int, now: int, command: FollowRestoreReview) 
 
 SHARD: Final = Part((RestoreReviewRow,), (_follow,))
 
-INVENTORY: Final = Part((RestoreReviewRow,), (_finish, _report, skip_numbers))
+INVENTORY: Final = Part((RestoreReviewRow,), (_finish, _report))

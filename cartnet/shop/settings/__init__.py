@@ -15,7 +15,6 @@ Read in this order::
     proposal.py        proposes the first settings from the shop's country
     validation.py      merges changes into the settings, and validates the result
     opening.py         starts a new shop closed, and checks its first opening
-    decimal_point.py   refuses other decimals while the shop has prices of its own
     seller_fields.py   checks the address fields and the IBAN for e-invoices
     own_method.py      recognises a payment method of the owner's own, such as Venmo
     stripe_amounts.py  Stripe's currencies, minor units and minimum charges

@@ -20,7 +20,6 @@ from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.settings import (
     calls,
-    decimal_point,
     opening,
     payment_details,
     rules,
@@ -32,11 +31,18 @@ from cartnet.shop.settings.model import Settings, settings_from_file
 from cartnet.shop.settings.validation import apply_changes, reject_mail_features
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from cartnet.config.shop import ShopConfig
+    from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.settings.feed import PickupRatesQuery
     from cartnet.shop.settings.shop_currency import ShopCurrency
+
+    DecimalsCheck = Callable[
+        [Tables, Settings, Settings, dict[str, Any]], ApiError | None
+    ]
 
 
 class SettingsHandlers(Listener):
@@ -46,6 +52,7 @@ class SettingsHandlers(Listener):
         saves the settings.
     :param currency: Determines the decimals that the configuration file implies.
     :param pickup_rates: Reads the tax rates that the feed sends with the settings.
+    :param decimals_check: Returns the reason to refuse a change of the decimals, if any.
     :param has_stripe: Whether Stripe's keys are configured.
     :param has_mail: Whether a mail server is configured.
     """
@@ -56,6 +63,7 @@ class SettingsHandlers(Listener):
         shop: ShopConfig,
         currency: ShopCurrency,
         pickup_rates: PickupRatesQuery,
+        decimals_check: DecimalsCheck,
         *,
         has_stripe: bool,
         has_mail: bool,
@@ -63,6 +71,7 @@ class SettingsHandlers(Listener):
         self._dispatcher = dispatcher
         self._from_file = settings_from_file(shop)
         self._currency = currency
+        self._find_refusal = decimals_check
         self._has_stripe = has_stripe
         self._has_mail = has_mail
         self._feed = SettingsFeed(dispatcher, pickup_rates)
@@ -190,7 +199,7 @@ class SettingsHandlers(Listener):
         )
         if applies and before.decimals != after.decimals:
             refusal = await self._dispatcher.read_linearizable(
-                context, lambda t: decimal_point.check_change(t, before, after, changes)
+                context, lambda t: self._find_refusal(t, before, after, changes)
             )
             if refusal is not None:
                 raise refusal

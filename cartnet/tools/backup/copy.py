@@ -18,7 +18,7 @@ from cartnet.postgres import bulk
 from cartnet.replication.cluster.address import split
 from cartnet.replication.storage.lock import LockHeldError, shared_lock
 from cartnet.server.marker_files import NUMBERS_TO_SKIP, read_group_row, write_durably
-from cartnet.shop.restores.skipped_numbers import SkipNumbers
+from cartnet.shop.books.skipped_numbers import SkipNumbers
 from cartnet.tools.backup.database import (
     database_destination,
     open_shop,
