@@ -30,6 +30,8 @@ class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):
         idempotency key, to detect a reuse of the key with other arguments.
     :ivar payment_changes: The changes to tell the owner about. The leader finds them,
         because the old values of the first save are in the configuration file.
+    :ivar ends_payment: Whether the change removes the last way to pay. If it leaves the
+        shop closed, the next opening is checked like a first one.
     """
 
     call = "change_settings"
@@ -43,3 +45,4 @@ class SaveSettings(KeyedCommand, frozen=True, tag="save_settings"):
     payment_changes: Annotated[tuple[DetailChange, ...] | None, Since(versions.V9)] = (
         None
     )
+    ends_payment: Annotated[bool, Since(versions.V15)] = False

@@ -127,7 +127,7 @@ class SettingsHandlers(Listener):
             settings = self._complete(context.args.from_file, is_closed=settings.closed)
         if expected > settings.version:
             rules.version_conflict(settings.version).raise_()
-        before = settings
+        before, ends_payment = settings, False
         # If the caller expected an older version of the settings, the command saves
         # nothing. It is still proposed, because the call may be a retry whose
         # idempotency key has a stored outcome.
@@ -143,9 +143,10 @@ class SettingsHandlers(Listener):
             if before.closed and await self._dispatcher.read_linearizable(
                 context, rules.awaits_opening
             ):
-                opening.check_first_opening(settings, changes)
+                opening.check_opening(settings, changes)
             if versions.KEPT_PAYMENT.is_available(self._dispatcher.store.version):
                 opening.check_last_payment(before, settings, changes)
+                ends_payment = opening.closes_without_payment(before, settings)
         values = upgrade.to_json_values(replace(settings, version=expected + 1))
         command = SaveSettings(
             None,
@@ -159,6 +160,7 @@ class SettingsHandlers(Listener):
             ).hexdigest(),
             by,
             by_kind=context.by_kind,
+            ends_payment=ends_payment,
         )
         changed = payment_details.compare(before, settings)
         if changed and not payment_details.adds_only_sample(before, changed):

@@ -247,8 +247,9 @@ class Settings(msgspec.Struct, frozen=True):
     :ivar closed: Whether the shop refuses customers' checkouts. They can still browse,
         keep their carts, and see or pay their orders, and staff can enter orders. A
         shop that began with ``[shop] start_closed`` first opens only with a way to pay,
-        or if the same change sets ``payment`` to ``none``. An open shop needs that
-        choice too, to lose its last way to pay.
+        or if the same change sets ``payment`` to ``none``. Any shop needs that
+        choice to lose its last way to pay while it is open, or to reopen after losing
+        it.
     :ivar announcement: One line of plain text at the top of every storefront page.
     :ivar option_aliases: The names or values of options that count as one in filters
         and swatches, and in ``options`` and ``option_values`` of ``find_items``. Items,

@@ -33,7 +33,7 @@ async def close_new_shop(dispatcher: Dispatcher, shop: ShopConfig) -> None:
         await dispatcher.propose(StartClosed(), deadline)
 
 
-def check_first_opening(settings: Settings, changes: Mapping[str, Any]) -> None:
+def check_opening(settings: Settings, changes: Mapping[str, Any]) -> None:
     """Refuse to open a shop without a way to pay, unless the change chooses none.
 
     :param settings: The settings with the changes applied.
@@ -59,6 +59,11 @@ def check_last_payment(
             ' without paying. Keep one, or send "payment": "none" with this change.',
             {"field": "payment_methods"},
         )
+
+
+def closes_without_payment(before: Settings, after: Settings) -> bool:
+    """Return whether a change takes the last way to pay, and leaves the shop closed."""
+    return after.closed and before.has_unpaid_orders and not after.has_unpaid_orders
 
 
 def _is_undecided(settings: Settings, changes: Mapping[str, Any]) -> bool:

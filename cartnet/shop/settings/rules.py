@@ -34,7 +34,7 @@ def saved(tables: Tables) -> Settings | None:
 
 
 def awaits_opening(tables: Tables) -> bool:
-    """Return whether the shop has started closed, and has never been open."""
+    """Return whether the shop is closed, and opens only after a choice of payment."""
     row = tables.get(SettingsRow, 1)
     return bool(row and row.awaits_opening)
 
@@ -81,8 +81,8 @@ def save(tables: Tables, now: int, command: SaveSettings) -> CommandRejected | N
     if command.expected_version != version:
         return version_conflict(version)
     settings = msgspec.json.decode(command.settings, type=Settings)
-    still_waits = awaits_opening(tables) and settings.closed
-    row = SettingsRow(1, version + 1, command.settings, int(still_waits))
+    waits = settings.closed and (command.ends_payment or awaits_opening(tables))
+    row = SettingsRow(1, version + 1, command.settings, int(waits))
     if old_rules.WITHDRAWAL_HOLDS.is_available(group.version(tables)):
         row = replace(row, withdrawal_holds=int(settings.withdrawal_holds))
     tables.put(row)

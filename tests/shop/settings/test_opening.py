@@ -76,7 +76,7 @@ def test_shop_opens_with_a_method_or_the_choice_of_none(start, config, changes):
     assert buy(market)["total"] == 5
 
 
-def test_only_the_first_opening_is_checked(start):
+def test_the_choice_of_no_payment_lasts(start):
     market = start()
     market.change_settings(closed=False, payment="none")
     market.change_settings(closed=True)
@@ -99,3 +99,33 @@ def test_open_shop_loses_its_last_payment_method_only_by_choice(start):
     with pytest.raises(ApiError, match="without a payment method"):
         market.change_settings(payment_methods=[])
     assert not market.change_settings(payment_methods=[], payment="none")["closed"]
+
+
+@pytest.mark.parametrize("closes_first", [True, False])
+def test_shop_that_lost_its_last_method_while_closed_reopens_only_by_choice(
+    start, closes_first
+):
+    market = start(ShopConfig())
+    market.change_settings(payment_methods=[{"id": "on_delivery"}], closed=closes_first)
+    market.change_settings(payment_methods=[], payment="none", closed=True)
+    market.change_settings(name="Teas")
+
+    with pytest.raises(ApiError, match="no payment method"):
+        market.change_settings(closed=False)
+
+    assert_closed(market)
+    assert not market.change_settings(closed=False, payment="none")["closed"]
+
+
+def test_closed_shop_that_lost_the_files_way_to_pay_needs_the_choice(start):
+    market = start(ShopConfig(terms=Terms(payment_seconds=600)))
+    market.change_settings(closed=True, payment="none")
+
+    with pytest.raises(ApiError, match="no payment method"):
+        market.change_settings(closed=False)
+
+
+def test_shop_that_never_had_a_method_reopens_freely(start):
+    market = start(ShopConfig())
+    market.change_settings(closed=True)
+    assert not market.change_settings(closed=False)["closed"]
