@@ -43,10 +43,11 @@ COLUMNS: Final = (
 For the manual:
 
 The file lists the ticked orders, or else all orders to pack. It leaves out pickups,
-refunded units, and orders that must not be shipped or have no address. Unless you tick
-them, it also leaves out orders for which an app has already made a label. Unless you
-tick **Include orders with warnings**, it leaves out orders with a verified withdrawal,
-those that await the review of a restore, and exchanges for a disputed order.
+refunded units, test orders, and orders that must not be shipped or have no address.
+Unless you tick them, it also leaves out orders for which an app has already made a
+label. Unless you tick **Include orders with warnings**, it leaves out orders with a
+verified withdrawal, those that await the review of a restore, and exchanges for a
+disputed order.
 
 An order and its additions share one row, even if you tick only one of them. They must
 have the same address and currency. If one of them is unpaid or on hold, the file leaves

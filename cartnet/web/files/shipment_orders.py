@@ -102,6 +102,8 @@ def reason_not_to_ship(order: Order, *, skip_warnings: bool = False) -> str | No
         if kind not in _REASONS:
             return f"The order is on hold ({kind})."
         return _REASONS[kind].format(holders=list_holders(order.held_by))
+    if order.test:  # It has no hold, so that staff and apps can try shipping it.
+        return "It is a test order."
     if not order.unrefunded_units():  # A shipped order has no holds.
         return _REASONS["refunded"]
     if order.shipping_method and order.shipping_method.pickup:

@@ -42,7 +42,7 @@ class ShippingDesk(ConsoleHarness):
         assert response.status < 300, (response.body, self.logged())
         return response.json
 
-    def buy(self, items="A", method="parcel", pays=True, address=ADDRESS):
+    def buy(self, items="A", method="parcel", pays=True, address=ADDRESS, **more):
         """Place an order, and return its path."""
         for item in items:
             self.ask(
@@ -50,7 +50,7 @@ class ShippingDesk(ConsoleHarness):
             )
         contact = {"email": "j@example.org", "phone": "+49 351 1234"}
         body = {"address": address, "contact": contact, "shipping_method": method}
-        order = self.ask("POST", "/checkout", body, self.customer)
+        order = self.ask("POST", "/checkout", body | more, self.customer)
         path = f"/orders/{order['id']}"
         if pays:
             self.ask(

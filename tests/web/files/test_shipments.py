@@ -127,6 +127,16 @@ def test_download_has_only_what_goes_into_parcels(shop):
     assert shop.download("orders=1,7") == shop.download("orders=") == 404
 
 
+def test_a_test_order_gets_no_label_but_can_be_shipped_by_hand(shop):
+    shop.ask("PATCH", "/settings", {"closed": True, "expected_version": 1})
+    path = shop.buy(trial=shop.ask("POST", "/trial-link")["trial"])
+
+    assert shop.download() == shop.download("orders=1&skip_warnings=false") == []
+    assert outcomes(shop.upload("1,AB123\n")) == ["It is a test order."]
+    shipped = shop.ask("POST", f"{path}/mark", {"delivery": "shipped"})
+    assert shipped["delivery"] == "shipped"
+
+
 def test_download_states_what_the_carrier_must_collect(shop):
     methods = [{"id": "on_delivery"}]
     shop.ask("PATCH", "/settings", {"expected_version": 1, "payment_methods": methods})
