@@ -52,7 +52,7 @@ class SettingsHandlers(Listener):
         saves the settings.
     :param currency: Determines the decimals that the configuration file implies.
     :param pickup_rates: Reads the tax rates that the feed sends with the settings.
-    :param decimals_check: Returns the reason to refuse a change of the decimals, if any.
+    :param decimals_check: Returns any reason to refuse a change of the decimals.
     :param has_stripe: Whether Stripe's keys are configured.
     :param has_mail: Whether a mail server is configured.
     """
