@@ -116,8 +116,8 @@ COMMON_PASSWORD_FLAG: Final = Capability(V15)
 """An account records that its password is common, which withholds its staff rights."""
 
 CHECKED_ORDER_CHANGES: Final = Capability(V15)
-"""The server refuses to cancel a shipped order that has not come back, and to swap in
-items that do not suit the shipping.
+"""The server refuses to cancel a shipped order that has not come back, and to swap in,
+exchange or add items that do not suit the shipping.
 """
 
 DEFAULT_WITHDRAWAL_HOLDS: Final = Capability(V15)

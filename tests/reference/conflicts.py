@@ -569,6 +569,14 @@ CAUSES: Final = (
     ),
     Cause(
         "create_order",
+        "shop.staff_orders.shipping:find_refusal",
+        "The shipping method cannot carry an exchange or an addition, or its surcharge"
+        " rises by `details.surcharge`, which `shipping_price` does not cover, and the"
+        " call lacks `any_shipping`",
+        "not_shippable surcharge_differs",
+    ),
+    Cause(
+        "create_order",
         "shop.accounts.assigner:_assign_guest",
         "The call is a retry, and the order's shard has been declared lost",
     ),

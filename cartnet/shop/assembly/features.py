@@ -367,7 +367,12 @@ FEATURES: Final = (
         staff_orders_calls.CALLS,
         shard=staff_orders_machine.SHARD,
         in_shard=lambda s: StaffOrderHandlers(
-            s.dispatcher, s.coordinator, s.settings, s.currency, mail=bool(s.mail_link)
+            s.dispatcher,
+            s.coordinator,
+            s.settings,
+            s.currency,
+            s.inventory,
+            mail=bool(s.mail_link),
         ),
         in_router=lambda r: StaffOrderRoutes(
             r.routes,

@@ -11,6 +11,7 @@ Read in this order::
     machine.py     the commands that begin the order, and their rule
     follow_ups.py  decides whether an order can be replaced, or its units exchanged
     additions.py   decides whether an order can get an addition, and links the two
+    shipping.py    checks that an exchange or an addition suits its shipping method
     drafts.py      drafts a copy or an exchange from its original
     results.py     those drafts as the API returns them
     job.py         moves a replaced order's payment if the handler was interrupted

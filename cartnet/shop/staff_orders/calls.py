@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import Annotated, Final, Literal
 
+from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -105,6 +106,10 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         ``ships_with``. The argument excludes ``replaces``, ``returned`` and
         ``handed_over``. A ``conflict`` has the reason ``shipped``, ``cancelled`` or
         ``is_addition``.
+    :ivar any_shipping: Allows an exchange or an addition that its shipping method
+        cannot carry, or whose ``shipping_price`` does not cover the rise in surcharges.
+        An addition is judged together with its original and earlier additions, by the
+        original's method. ``quote_order`` does not check this.
     """
 
     lines: Logged[
@@ -126,6 +131,7 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     returned: Annotated[_Units, list_of(CART_LINES_MAX, _UNITS, 0)] = ()
     restock_returned: Flag = False
     ships_with: Logged[OrderId] | None = None
+    any_shipping: Annotated[Flag | None, Omittable(versions.V15)] = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)

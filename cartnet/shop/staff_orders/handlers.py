@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
+from cartnet.replication.objects.group import time_at
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.handlers import require_order, wait_for_saga
 from cartnet.shop.checkout.private_links import new_access_key
@@ -23,6 +25,7 @@ from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.results import Choice, StaffChoice
 from cartnet.shop.refunds import moves
 from cartnet.shop.sessions.users import GUEST_PREFIX
+from cartnet.shop.staff_orders import shipping
 from cartnet.shop.staff_orders.calls import (
     CREATE_ORDER,
     FINISH_PAYMENT_MOVES,
@@ -33,9 +36,12 @@ from cartnet.shop.staff_orders.machine import (
     BeginAddition,
     BeginFollowUp,
     BeginStaffOrder,
+    can_begin,
 )
 
 if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.checkout.coordinator import Coordinator
@@ -89,6 +95,7 @@ class StaffOrderHandlers:
         coordinator: Coordinator,
         settings: SettingsCache,
         currency: ShopCurrency,
+        inventory: Client,
         *,
         mail: bool,
     ) -> None:
@@ -97,21 +104,61 @@ class StaffOrderHandlers:
         self._coordinator = coordinator
         self._settings = settings
         self._currency = currency
+        self._inventory = inventory
         dispatcher.serve(CREATE_ORDER, self._create)
         dispatcher.serve(FINISH_PAYMENT_MOVES, self._finish_moves)
 
     async def _create(self, context: RequestContext[StaffOrderArgs]) -> PlacedOrder:
-        command = await self._build_command(context)
+        args, command = context.args, await self._build_command(context)
+        version = self._dispatcher.store.version
+        is_checked = versions.CHECKED_ORDER_CHANGES.is_available(version)
+        # The previous release's balancers cannot send `any_shipping`. Ours always do.
+        if (
+            is_checked
+            and args.any_shipping is False
+            and (args.returned or args.ships_with)
+        ):
+            await self._check_shipping(context, command)
         result: object = await self._dispatcher.propose(command, context.deadline)
         if isinstance(result, CheckoutBegun):
             saga = self._coordinator.run_saga(result)
             result = await wait_for_saga(self._dispatcher, saga, context.deadline)
         # If another leader finished the order, the balancer's retry gets the outcome.
         order = require_order(result)
-        if context.args.replaces:
+        if args.replaces:
             with suppress(ApiError):  # The order stands, and the job will try again.
                 await self._finish_moves(context)
         return as_placed(for_staff(order))
+
+    async def _check_shipping(
+        self, context: RequestContext[StaffOrderArgs], command: BeginStaffOrder
+    ) -> None:
+        """Refuse a new exchange or addition that does not suit its shipping method."""
+        args, dispatcher = context.args, self._dispatcher
+
+        def find_parcel(tables: Tables) -> shipping.Parcel | None:
+            # A retry gets its stored outcome, and the rule reports an unfit original.
+            is_new = can_begin(tables, time_at(tables, now), command)
+            return shipping.find_parcel(tables, args) if is_new else None
+
+        now = dispatcher.store.now()
+        if not (parcel := await dispatcher.read_linearizable(context, find_parcel)):
+            return
+        try:
+            refusal = await shipping.find_refusal(
+                self._inventory, args, parcel, context.deadline
+            )
+        except ApiError:
+            raise ApiError(
+                "unavailable",
+                "The inventory is not responding, so the order was not created. Try"
+                " again later.",
+            ) from None
+        if refusal is None:
+            return
+        # An earlier attempt with this key may have begun the order meanwhile.
+        if await dispatcher.read_linearizable(context, find_parcel):
+            raise refusal
 
     async def _finish_moves(self, context: RequestContext) -> object:
         dispatcher = self._dispatcher
@@ -123,7 +170,8 @@ class StaffOrderHandlers:
     async def _build_command(
         self, context: RequestContext[StaffOrderArgs]
     ) -> BeginStaffOrder:
-        args, key = context.args, context.request.key
+        # An older leader never gets `any_shipping`, and must compute the same hash.
+        args, key = replace(context.args, any_shipping=None), context.request.key
         caller = CallerId(args.by or "", context.by_kind)
         contact = contact_arguments.merge(contacts.NO_CONTACT, args)
         has_contact = contact != contacts.NO_CONTACT

@@ -125,6 +125,16 @@ def _begin(
     return orders.to_checkout_begun(order)
 
 
+def can_begin(tables: Tables, now: int, command: BeginStaffOrder) -> bool:
+    """Return whether a command has a new key, and its original allows the order."""
+    keyed = idempotency.keyed_call(command.username, command)
+    assert keyed is not None, "the handler requires a key"
+    if idempotency.find_outcome(tables, keyed, now) is not None:
+        return False
+    original = _find_original(tables, command.entry)
+    return _check_original(tables, original, command) is None
+
+
 def _find_original(tables: Tables, entry: StaffEntry) -> OrderRow | None:
     if entry.copied_from and old_rules.LISTED_COPIES.is_available(
         group.version(tables)

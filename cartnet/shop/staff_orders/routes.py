@@ -5,6 +5,8 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING, NoReturn
 
+from msgspec.structs import replace
+
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import ASSIGN_GUEST
 from cartnet.shop.api.sender import send, send_raw
@@ -69,7 +71,8 @@ class StaffOrderRoutes:
         directory = forwarder.balancers
         home = await send(directory.call, call, resend=True, deadline=deadline)
         shard = await forwarder.shards.assigned(home.shard, deadline)
-        return await forwarder.forward_as_staff(context, shard, by)
+        args = replace(context.args, any_shipping=bool(context.args.any_shipping))
+        return await forwarder.forward_as_staff(replace(context, args=args), shard, by)
 
     async def _shard_of_original(
         self, args: StaffOrderArgs, deadline: float

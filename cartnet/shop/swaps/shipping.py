@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.catalogue.results import Item
     from cartnet.shop.orders.results import Order
+    from cartnet.shop.settings.entries import ShippingMethod
     from cartnet.shop.swaps.commands import RequestedSwap
 
 
@@ -36,13 +37,10 @@ async def find_refusal(
         after.update({swap.item: -swap.quantity, swap.to: swap.quantity})
     if min(after.values()) < 0:
         return None  # The shard refuses to swap units that the order does not have.
-    settings = await send(
-        inventory.call, GET_SETTINGS(), resend=True, deadline=deadline
-    )
-    methods = {each.id: each for each in settings.shipping_methods}
-    if (method := methods.get(order.shipping_method.id)) is None:
+    method = await find_method(inventory, order.shipping_method.id, deadline)
+    if method is None:
         return None
-    items = await _get_items(inventory, tuple(after), deadline)
+    items = await get_items(inventory, tuple(after), deadline)
     old, new = (
         [(item, units[item.id]) for item in items if units[item.id]]
         for units in (before, after)
@@ -64,9 +62,18 @@ async def find_refusal(
     return None
 
 
-async def _get_items(
+async def find_method(
+    inventory: Client, method_id: str, deadline: float
+) -> ShippingMethod | None:
+    """Return a shipping method as it is saved now, or None if it is gone."""
+    saved = await send(inventory.call, GET_SETTINGS(), resend=True, deadline=deadline)
+    return next((each for each in saved.shipping_methods if each.id == method_id), None)
+
+
+async def get_items(
     inventory: Client, ids: tuple[str, ...], deadline: float
 ) -> list[Item]:
+    """Return those of the items that are in the catalogue, including hidden ones."""
     items: list[Item] = []
     for start in range(0, len(ids), ITEM_IDS_MAX):
         lookup = GET_ITEMS(ids=ids[start : start + ITEM_IDS_MAX], all=True)

@@ -84,11 +84,19 @@ def test_an_orders_page_shows_the_promised_time(browsers, shop):
 
 
 def test_an_addition_warns_of_a_method_that_cannot_carry_it(browsers, shop):
+    browsers.allow_error("409")
     page = open_form(browsers, shop, "PIANO", add=place(shop, "LAMP"))
 
     expect(page.get_by_text("“Parcel” cannot carry both orders")).to_be_visible()
-    expect(create_button(page, "900.00")).to_be_visible()
+    create_button(page, "900.00").click()
+    accept = page.get_by_label("Add to this parcel anyway")
+    expect(accept).to_be_focused()
     expect_to_fit(page)
+
+    accept.check()
+    create_button(page, "900.00").click()
+
+    page.wait_for_url("**#orders/*")
 
 
 def test_an_addition_warns_of_a_surcharge_until_it_is_charged(browsers, shop):
@@ -194,6 +202,15 @@ def test_an_exchange_warns_of_a_surcharge_and_extra_days_if_shipped(browsers, sh
 
 
 def test_an_exchange_warns_of_a_method_that_cannot_carry_it(browsers, shop):
+    browsers.allow_error("409")
     modal = exchange_rug(browsers, shop, "Harp")
 
     expect(modal).to_contain_text("cannot carry the new items")
+    create = modal.get_by_role("button", name="Create free order")
+    create.click()
+    expect(modal).to_contain_text("This delivery does not suit the new items.")
+
+    modal.get_by_label("Use this delivery anyway").check()
+    create.click()
+
+    expect(modal).to_be_hidden()

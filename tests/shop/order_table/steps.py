@@ -118,7 +118,7 @@ def exchange(shop, order):
     returned = [{"item": first_line(shop, order)["item"], "quantity": 1}]
     ring = {"item": "ring", "quantity": 1, "texts": [{"text": NEW_TEXT, "quantity": 1}]}
     quote = shop.staff("quote_exchange", order=order, returned=returned, lines=[ring])
-    shop.enter(quote["arguments"])
+    shop.enter(quote["arguments"] | {"any_shipping": True})
 
 
 @step("copying", TableShop.make_payable)
@@ -135,7 +135,7 @@ def add(shop, order):
     """Add a sofa by the order's own method, and waive the shipping as the page does."""
     draft = shop.staff("get_order_copy", order=order)["arguments"]
     shipping = {"shipping_method": draft.get("shipping_method"), "shipping_price": 0}
-    link = {"copied_from": order, "ships_with": order}
+    link = {"copied_from": order, "ships_with": order, "any_shipping": True}
     shop.enter({"lines": [{"item": "sofa", "quantity": 1}]} | BUYER | shipping | link)
 
 

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
+from cartnet.shop.orders import rules as orders
 from tests.shop.refusals import reason_of
 from tests.shop.staff_orders.entries import (
     MUG,
@@ -11,6 +14,7 @@ from tests.shop.staff_orders.entries import (
     cancel,
     draft,
     enter,
+    reread,
     token,
 )
 
@@ -18,6 +22,8 @@ PARCEL = {"id": "parcel", "name": "Parcel", "price": 490, "countries": ["*"]}
 FREIGHT = {"id": "freight", "name": "Freight", "price": 2380, "countries": ["*"]}
 NO_BULKY = {"excluded_classes": ["Bulky"]}
 SURCHARGE = {"surcharges": [{"class": "Bulky", "amount": 1190}]}
+MISMATCHES = [(NO_BULKY, "not_shippable"), (SURCHARGE, "surcharge_differs")]
+SOFA = {"item": "sofa", "quantity": 1}
 BOOK = {"item": "book", "quantity": 1}
 
 
@@ -97,14 +103,103 @@ def test_a_copy_at_todays_prices_keeps_a_dearer_method_that_fits(shop):
     assert arguments["shipping_method"] == "freight"
 
 
-def test_an_even_exchange_keeps_its_method_and_stays_free(shop, original):
-    shop.staff("put_item", item="sofa", name="Sofa", price=1990, stock=1)
-    make_bulky(shop, "sofa", PARCEL | NO_BULKY | SURCHARGE, FREIGHT)
+def offer_sofa(shop, rules):
+    shop.staff("put_item", item="sofa", name="Sofa", price=1990, stock=9)
+    make_bulky(shop, "sofa", PARCEL | rules, FREIGHT)
 
-    quote = quote_exchange(shop, original, {"item": "sofa", "quantity": 1})
-    free = enter(shop, quote["arguments"])
+
+def addition(order, line, **more):
+    ids = {"copied_from": order["id"], "ships_with": order["id"]}
+    return PHONE_ORDER | ids | {"lines": [line], "shipping_price": 0, **more}
+
+
+@pytest.mark.parametrize(("rules", "reason"), MISMATCHES)
+def test_an_even_exchange_keeps_an_unfit_method_only_if_staff_accept(
+    shop, original, rules, reason
+):
+    offer_sofa(shop, rules)
+    arguments = quote_exchange(shop, original, SOFA)["arguments"]
+
+    assert reason_of(enter, shop, arguments) == reason
+    free = enter(shop, arguments, any_shipping=True)
 
     assert (shipping_of(free), free["total"]) == (("parcel", 0), 0)
+
+
+def test_an_exchange_is_judged_by_its_own_method(shop, original):
+    offer_sofa(shop, NO_BULKY)
+    arguments = quote_exchange(shop, original, SOFA)["arguments"]
+
+    free = enter(shop, arguments, shipping_method="freight")
+
+    assert shipping_of(free) == ("freight", 0)
+
+
+def test_an_exchange_for_units_with_the_same_surcharge_is_free(shop, surcharged):
+    free = enter(shop, quote_exchange(shop, surcharged, MUG)["arguments"])
+
+    assert shipping_of(free) == ("parcel", 0)
+
+
+@pytest.mark.parametrize(("rules", "reason"), MISMATCHES)
+def test_an_addition_joins_an_unfit_parcel_only_if_staff_accept(
+    shop, original, rules, reason
+):
+    offer_sofa(shop, rules)
+    arguments = addition(original, SOFA, shipping_method="parcel")
+
+    assert reason_of(enter, shop, arguments) == reason
+
+    assert shipping_of(enter(shop, arguments, any_shipping=True)) == ("parcel", 0)
+
+
+def test_an_addition_is_judged_by_the_first_orders_method(shop, original):
+    offer_sofa(shop, NO_BULKY)
+    arguments = addition(original, SOFA, shipping_method="freight")
+
+    assert reason_of(enter, shop, arguments, shipping_price=None) == "not_shippable"
+
+
+def test_an_additions_surcharge_is_charged_once(shop, original):
+    offer_sofa(shop, SURCHARGE)
+    arguments = addition(original, SOFA, shipping_method="parcel")
+
+    assert enter(shop, arguments, shipping_price=1190)["shipping"] == 1190
+    assert enter(shop, arguments)["shipping"] == 0
+
+
+def test_earlier_additions_add_their_weight_but_not_to_their_own_retry(shop, original):
+    shop.staff("change_item", item="mug", weight_grams=400)
+    shop.change_settings(shipping_methods=[PARCEL | {"max_weight_grams": 1000}])
+    arguments = addition(original, MUG)
+    first = enter(shop, arguments, key="once")
+
+    assert enter(shop, arguments, key="once")["id"] == first["id"]
+    assert reason_of(enter, shop, arguments) == "not_shippable"
+    cancel(shop, first)
+    assert enter(shop, arguments)["id"] != first["id"]
+
+
+def test_a_shipped_order_is_reported_before_an_unfit_method(shop, original):
+    offer_sofa(shop, NO_BULKY)
+    shop.staff("mark_order", order=original["id"], delivery="shipped")
+
+    assert reason_of(enter, shop, addition(original, SOFA)) == "shipped"
+
+
+def test_a_web_server_of_the_previous_release_cannot_accept_and_need_not(
+    shop, original
+):
+    offer_sofa(shop, NO_BULKY)
+    args = addition(original, SOFA, shipping_method="parcel", by="operator")
+    find = partial(orders.by_id, order=original["id"])
+    [shard] = [
+        each for name, each in shop.shards.items() if shop.groups[name].query(find)
+    ]
+
+    shop.wait(shard.call("create_order", args, key="k", resend=True))
+
+    assert len(reread(shop, original)["copies"]) == 1
 
 
 def test_an_uneven_exchange_gets_a_method_that_fits(shop, original):

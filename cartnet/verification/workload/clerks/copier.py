@@ -10,6 +10,7 @@ from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import ERASED_USER
 
 _Order = dict[str, Any]
+_UNFIT_SHIPPING: Final = ("not_shippable", "surcharge_differs")
 _TRANSFER: Final = {"by": "transfer", "reference": "late"}
 
 
@@ -90,9 +91,15 @@ class Copier(Clerk):
             paid = self.random.choice(({"by": "cash"}, _TRANSFER, _TRANSFER))
             args = {"paid": paid, "expected_total": total, **args}
         done = await self.call(NAME, "create_order", args, key=self.new_key())
-        await self.maybe_reuse_key(done)
-        if done.error is not None and (reason := done.error.details.get("reason")):
+        reason = done.error.details.get("reason") if done.error else None
+        if reason:
             self.tally.reached[f"a copy was refused with {reason}"] += 1
+        # Neither call is repeated, because an older balancer would respond differently.
+        if done.error and done.error.code == "conflict" and reason in _UNFIT_SHIPPING:
+            accepted = {**args, "any_shipping": True}
+            done = await self.call(NAME, "create_order", accepted, key=self.new_key())
+        else:
+            await self.maybe_reuse_key(done)
         return dict(done.response) if done.outcome == "ok" else None
 
     async def _interfere(self, order: _Order) -> None:

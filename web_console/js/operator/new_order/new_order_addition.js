@@ -6,12 +6,14 @@ import { h, icon, setChildren } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
 import { canCarry, surchargeFor } from "../../lib/shipping_rules.js";
 import { getItems } from "../items/item_api.js";
+import { isShippingRefusal } from "../orders/exchanges/exchange_shipping.js";
 import { getOrder } from "../orders/order_api.js";
 import { droppedCodeNote, orderLink } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { loadPartners } from "../orders/order_partners.js";
 import { Refundable } from "../orders/refund_amounts.js";
 import { warningNotice } from "../widgets/error_notice.js";
+import { CheckboxField } from "../widgets/form_dialog.js";
 import { FieldWarning } from "./field_warning.js";
 import { parseLines } from "./new_order_copy.js";
 
@@ -33,6 +35,10 @@ export class OrderAddition {
   original = null;
   /** The warning about the shipping method, which the form shows beside that field. */
   warning = new FieldWarning();
+  /** The checkbox below that warning. */
+  accept = new CheckboxField("any_shipping", "Add to this parcel anyway");
+  /** Whether the server has refused the method, of which the page may know nothing. */
+  #wasRefused = false;
   /** @type {{ item: Api.Item, quantity: number }[]} The result of `loadParcel`. */
   #earlierLines = [];
 
@@ -43,7 +49,8 @@ export class OrderAddition {
   /** Further arguments of `create_order`. */
   get link() {
     const id = this.original?.id;
-    return id ? { copied_from: id, ships_with: id } : {};
+    if (!id) return {};
+    return { copied_from: id, ships_with: id, any_shipping: this.accept.value || undefined };
   }
 
   /** Fill the form with the original's customer and delivery, and the query's `lines`. */
@@ -88,7 +95,24 @@ export class OrderAddition {
 
   /** Show or remove the warning about the shipping method. */
   draw() {
-    this.warning.show(this.#findProblem());
+    const problem = this.#findProblem();
+    this.warning.show(problem);
+    this.accept.element.hidden = !(problem || (this.#wasRefused && this.original));
+    if (this.accept.element.hidden) this.accept.showValue(false);
+  }
+
+  /** If an error refuses the shipping method, show it at the checkbox. Return whether it does. */
+  showShippingRefusal(/** @type {import("../../lib/api.js").ApiError} */ error) {
+    if (!this.original || !isShippingRefusal(error)) return false;
+    this.#wasRefused = true;
+    this.draw();
+    const problem =
+      error.details.reason === "not_shippable"
+        ? "The shipping method cannot carry both orders."
+        : `The shipping price does not cover a surcharge of ${formatMoney(error.details.surcharge)}.`;
+    this.accept.showError(`${problem} Change the order, or tick this.`);
+    this.accept.input.focus();
+    return true;
   }
 
   /** Return a problem if the original's method does not suit the goods of both orders. */

@@ -53,7 +53,8 @@ export class OrderForm {
     const { lines, buyer, terms } = this;
     const shipping = fieldRow(terms.method, terms.price);
     const warnings = [this.copy.warning.element, this.addition.warning.element];
-    this.delivery = card("Delivery", buyer.address, shipping, warnings);
+    const accept = this.addition.accept.element;
+    this.delivery = card("Delivery", buyer.address, shipping, warnings, accept);
     const products = card("Products", lines.search.element, lines.list);
     products.firstChild.append(terms.handedOver.element);
     const cards = [products, card("Customer", buyer.content, this.invoice), this.delivery];
@@ -192,6 +193,7 @@ export class OrderForm {
     const { field: path, reason } = error.details;
     if (this.copy.link.replaces && NOT_REPLACEABLE.test(reason))
       return setChildren(this.problem, this.copy.refusal(error.message));
+    if (this.addition.showShippingRefusal(error)) return;
     const refusal = this.addition.refusal(error);
     if (refusal) return setChildren(this.problem, refusal);
     const name = { address: "address.line1", "address.name": "contact.name" }[String(path)] ?? path;

@@ -24,7 +24,7 @@ import {
   sendExchange,
   showExchange,
 } from "./exchange_request.js";
-import { shippingWarnings } from "./exchange_shipping.js";
+import { isShippingRefusal, isUnfit, shippingWarnings } from "./exchange_shipping.js";
 
 /**
  * `refund` opens the refund dialog for some units, and calls `next` once they are refunded.
@@ -229,10 +229,13 @@ function confirmEven(order, free, products, notice, { shop, account }) {
     quantity,
   }));
   const warnings = h("div", { class: "stack-s", role: "status" });
+  const accept = new CheckboxField("accept", "Use this delivery anyway");
   const drawWarnings = () => {
     const method = shop.info.shipping_methods?.find(({ id }) => id === delivery.value);
     setChildren(warnings, method && shippingWarnings(method, lines));
     warnings.hidden = !warnings.hasChildNodes();
+    accept.showValue(false);
+    accept.element.hidden = !(method && isUnfit(method, lines));
   };
   delivery.input.addEventListener("input", drawWarnings);
   drawWarnings();
@@ -243,15 +246,16 @@ function confirmEven(order, free, products, notice, { shop, account }) {
     title: "This is an even exchange",
     notice,
     description: "Both cost the same today, so the customer gets a free order, and no refund.",
-    fields: [delivery, restock, notify],
-    content: [delivery.element, warnings, restock.element, notify.element],
+    fields: [delivery, accept, restock, notify],
+    content: [delivery.element, warnings, accept.element, restock.element, notify.element],
     confirmLabel: "Create free order",
-    send: async ({ delivery, restock, notify }, { key }) => {
+    send: async ({ delivery, accept, restock, notify }, { key }) => {
       const shipping =
         delivery === true
           ? { handed_over: true, shipping_method: undefined, shipping_price: undefined }
           : { handed_over: false, shipping_method: delivery, shipping_price: 0 };
-      const body = { ...free, ...shipping, notify, restock_returned: restock || undefined };
+      const choices = { restock_returned: restock || undefined, any_shipping: accept || undefined };
+      const body = { ...free, ...shipping, notify, ...choices };
       request = { body, key, sentAt: Date.now(), units };
       try {
         await sendExchange(name, request);
@@ -260,6 +264,13 @@ function confirmEven(order, free, products, notice, { shop, account }) {
         if (!(error instanceof ApiError) || !mayRetry(error)) throw error;
         return false; // Close this dialog, because an edited order would be a second one.
       }
+    },
+    showRefusal: (error) => {
+      if (!isShippingRefusal(error)) return false;
+      accept.element.hidden = false; // The page's items or methods may be outdated.
+      accept.showError("This delivery does not suit the new items. Choose another, or tick this.");
+      accept.input.focus();
+      return true;
     },
     done: (isFinished) => (isFinished ? showExchange(request) : resumeExchange(name, request)),
   });

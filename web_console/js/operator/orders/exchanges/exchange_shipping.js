@@ -5,9 +5,22 @@ import { formatMoney, isolateText, plural } from "../../../lib/format.js";
 import { canCarry, isShipped, surchargeFor } from "../../../lib/shipping_rules.js";
 import { warningNotice } from "../../widgets/error_notice.js";
 
+/** @typedef {import("../../../lib/shipping_rules.js").Line} Line */
+
+/** Return whether the server may refuse to send the new items by a method. */
+export function isUnfit(/** @type {Api.ShippingMethod} */ method, /** @type {Line[]} */ lines) {
+  return !canCarry(method, lines) || surchargeFor(method, lines) > 0;
+}
+
+/** Return whether the server has refused an exchange or an addition for its shipping method. */
+export function isShippingRefusal(/** @type {import("../../../lib/api.js").ApiError} */ error) {
+  const reasons = ["not_shippable", "surcharge_differs"];
+  return error.code === "conflict" && reasons.includes(error.details.reason);
+}
+
 /**
  * Create the warnings about sending the new items by a method.
- * @param {Api.ShippingMethod} method @param {import("../../../lib/shipping_rules.js").Line[]} lines
+ * @param {Api.ShippingMethod} method @param {Line[]} lines
  */
 export function shippingWarnings(method, lines) {
   const surcharge = surchargeFor(method, lines);
