@@ -159,6 +159,7 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     :ivar seconds: The idle timeout of the session; since format version 6.
     :ivar code: The code that the user entered, for an account with a second factor.
     :ivar is_common: Whether the password is common.
+    :ivar is_first_check: Whether to record that the password has now been checked.
     """
 
     locks = (Lock.NAMED_ACCOUNT,)
@@ -170,6 +171,7 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     seconds: int | None = None
     code: Annotated[CodeAttempt | None, Since(versions.V9)] = None
     is_common: Annotated[bool, Since(versions.V15)] = False
+    is_first_check: Annotated[bool, Since(versions.V15)] = False
 
 
 class CloseSession(Command, frozen=True, tag="close_session"):

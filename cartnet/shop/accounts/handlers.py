@@ -117,14 +117,19 @@ class CommonAccountHandlers:
 
     async def _get(self, context: RequestContext[_AboutAccount]) -> OwnAccount:
         account, now = await self._find_account(context), self._dispatcher.store.now()
-        details = await self._dispatcher.read_linearizable(
-            context,
-            lambda tables: accounts.to_response(tables, account, time_at(tables, now)),
-        )
         # Staff must not learn whose password is easy to guess.
         is_own = getattr(context.args, "by", None) is None
-        is_common = is_own and bool(account.common_password)
-        return OwnAccount(**asdict(details), common_password=is_common)
+
+        def describe(tables: Tables) -> OwnAccount:
+            details = accounts.to_response(tables, account, time_at(tables, now))
+            is_unchecked = is_own and accounts.needs_password_check(tables, account)
+            return OwnAccount(
+                **asdict(details),
+                common_password=is_own and bool(account.common_password),
+                unchecked_password=is_unchecked,
+            )
+
+        return await self._dispatcher.read_linearizable(context, describe)
 
     async def _change_password(
         self, context: RequestContext[calls.ChangePasswordArgs]

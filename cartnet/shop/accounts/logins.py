@@ -32,6 +32,7 @@ from cartnet.shop.sessions.tokens import (
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
+    from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.calls import (
         ChangePasswordArgs,
         CredentialsArgs,
@@ -78,8 +79,8 @@ class Logins:
         the session's token, and the unused session simply expires.
         """
         username, password = context.args.username, context.args.password
-        account = await self._dispatcher.read_linearizable(
-            context, lambda tables: accounts.find(tables, username)
+        account, is_first_check = await self._dispatcher.read_linearizable(
+            context, lambda tables: _find_account(tables, username)
         )
         if account is None and self._shard is None:
             # The operator's account is created just after the group's bootstrap. Until
@@ -107,9 +108,15 @@ class Logins:
         if context.args.code:
             code = self.make_code_attempt(context, context.args.code)
         common = await self.is_common(password)
-        flag = common and await self.can_flag_password(context)
         command = OpenSession(
-            username, stored_hash, hash_token(token), new_hash, seconds, code, flag
+            username,
+            stored_hash,
+            hash_token(token),
+            new_hash,
+            seconds,
+            code,
+            is_common=common and await self.can_flag_password(context),
+            is_first_check=is_first_check,
         )
         try:
             result = await self._dispatcher.propose(command, context.deadline)
@@ -249,6 +256,12 @@ class Logins:
             user = self._dispatcher.user_query(context)
             response["user"] = await self._dispatcher.read(context, user)
         return {**response, "stale": True} if context.request.stale else response
+
+
+def _find_account(tables: Tables, username: str) -> tuple[AccountRow | None, bool]:
+    """Return an account, and whether this login is the first to check its password."""
+    account = accounts.find(tables, username)
+    return account, bool(account and accounts.needs_password_check(tables, account))
 
 
 def _login_attempt(

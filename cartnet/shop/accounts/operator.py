@@ -12,8 +12,13 @@ from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
-from cartnet.shop.accounts.commands import SetOperatorPassword
-from cartnet.shop.accounts.rules import find
+from cartnet.shop.accounts.commands import EndSessions, SetOperatorPassword
+from cartnet.shop.accounts.rules import (
+    find,
+    may_have_old_sessions,
+    needs_password_check,
+)
+from cartnet.shop.sessions.tables import SessionRow
 from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
@@ -110,6 +115,22 @@ class OperatorAccount:
             account = await self._with_timeout(self._store.read(_find_operator))
         if account is not None:
             await self._resolve_pending(account)
+
+    async def end_unchecked_sessions(self) -> None:
+        """End the sessions from before common passwords were flagged, on the leader.
+
+        They stay if the account has the configured password, which is never flagged.
+
+        :raises ApiError: if the caller should try again.
+        """
+        account = await self._with_timeout(self._store.read(_find_unchecked_operator))
+        if account is None:
+            return
+        if self.configured is not None:
+            verifying = self._passwords.verify(account.password_hash, self.configured)
+            if await self._with_timeout(Deferred.fromCoroutine(verifying)):
+                return
+        await self._with_timeout(self._store.propose(EndSessions(OPERATOR)))
 
     async def reset_password(self) -> str | None:
         """Reset the operator's password, which ends all their sessions.
@@ -240,6 +261,23 @@ class OperatorAccount:
 
 def _find_operator(tables: Tables) -> AccountRow | None:
     return find(tables, OPERATOR)
+
+
+def _find_unchecked_operator(tables: Tables) -> AccountRow | None:
+    """Return the operator's account if its sessions predate the check of its password.
+
+    :raises ApiError: while the previous release can still open such sessions.
+    """
+    account = _find_operator(tables)
+    if account is None or not may_have_old_sessions(tables, account):
+        return None
+    if not needs_password_check(tables, account):
+        raise ApiError(
+            "unavailable",
+            "the operator's password cannot be checked until the upgrade is finished",
+        )
+    has_sessions = tables.select(SessionRow, "username = ? LIMIT 1", OPERATOR)
+    return account if has_sessions else None
 
 
 def _timeout_error() -> ApiError:

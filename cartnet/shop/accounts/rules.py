@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.limits import SESSION_SECONDS_MAX, SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
@@ -32,7 +33,7 @@ from cartnet.shop.sessions.rules import (
     session_user,
 )
 from cartnet.shop.sessions.tables import SessionRow
-from cartnet.shop.sessions.users import OPERATOR, AccountDetails
+from cartnet.shop.sessions.users import OPERATOR, AccountDetails, is_guest
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -159,6 +160,20 @@ def set_operator_password(
     return AccountCreated(OPERATOR)
 
 
+def may_have_old_sessions(tables: Tables, account: AccountRow) -> bool:
+    """Return whether an account's sessions may predate the check of its password."""
+    if account.is_checked or is_guest(account.username):
+        return False
+    return not versions.COMMON_PASSWORD_FLAG.is_available(group.first_version(tables))
+
+
+def needs_password_check(tables: Tables, account: AccountRow) -> bool:
+    """Return whether an account may have old sessions, and a login can now flag it."""
+    if not may_have_old_sessions(tables, account):
+        return False
+    return versions.COMMON_PASSWORD_FLAG.is_available(group.writers_version(tables))
+
+
 def open_session(
     tables: Tables, index: int, now: int, command: OpenSession
 ) -> SessionOpened | totp.CodeRefused | CommandRejected:
@@ -176,6 +191,7 @@ def open_session(
         account,
         password_hash=command.renewed or account.password_hash,
         common_password=int(command.is_common),
+        is_checked=account.is_checked or int(command.is_first_check),
     )
     if checked != account:
         tables.put(checked)

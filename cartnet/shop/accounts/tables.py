@@ -26,6 +26,8 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
     :ivar email: The user's email address, or null.
     :ivar common_password: 1 if the password was found to be common when it was last
         used or changed. The account's staff rights are then withheld.
+    :ivar is_checked: 1 once a login has set ``common_password``. It is set only in
+        groups that may have sessions from before that column.
     """
 
     username: str
@@ -34,6 +36,7 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
     created_at: int
     email: Annotated[str | None, Since(5)] = None
     common_password: Annotated[int, Since(versions.V15)] = 0
+    is_checked: Annotated[int, Since(versions.V15)] = 0
 
 
 @stored(

@@ -54,9 +54,12 @@ class OwnAccount(AccountDetails, omit_defaults=True, frozen=True):
 
     :ivar common_password: Whether the caller's own password is easy to guess. Only
         ``get_account`` and ``change_password`` report it.
+    :ivar unchecked_password: Whether the caller has not logged in since the upgrade to
+        0.14.0. A staff member must then log in again to use any right.
     """
 
     common_password: bool = False
+    unchecked_password: bool = False
 
 
 class StaffRights(msgspec.Struct, omit_defaults=True):

@@ -153,7 +153,7 @@ class InventoryHandlers:
                 self._await_upgrade,
                 lambda: close_new_shop(dispatcher, shop),
             ),
-            after=(recorder.record,),
+            after=(recorder.record, self._operator.end_unchecked_sessions),
         )
 
     # --- Called by the replica -------------------------------------------------------

@@ -39,6 +39,7 @@ class CallerRights(msgspec.Struct):
 class _Account(AccountIdentity):
     totp: bool = False
     common_password: bool = False
+    unchecked_password: bool = False
 
 
 class RightsChecker:
@@ -87,6 +88,11 @@ class RightsChecker:
         grant = await self._find_grant(account, deadline)
         if grant.rights and account.common_password:
             return CallerRights(account.user, (), grant.rights, common_password=True)
+        if grant.rights and account.unchecked_password:
+            raise ApiError(
+                "unauthenticated",
+                "The shop has been upgraded. Log in again to use your staff rights.",
+            )
         if grant.totp_required and not account.totp:
             return CallerRights(account.user, (), withheld=grant.rights)
         return CallerRights(account.user, grant.rights)

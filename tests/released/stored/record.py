@@ -94,7 +94,10 @@ class Record(msgspec.Struct):
 
     def call(self, shop: Shop, user: str, call: str, /, **args: Any) -> dict[str, Any]:
         """Make a call that must succeed."""
-        response = self.send(shop, {"as": user, "call": call, "args": args})
+        request = {"as": user, "call": call, "args": args}
+        if _asks_staff_to_log_in(response := self.send(shop, request)):
+            self.log_in(shop, user)
+            response = self.send(shop, request)
         assert "ok" in response, (call, args, response)
         return dict(response["ok"])
 
@@ -152,8 +155,17 @@ class Record(msgspec.Struct):
             status = partial(self.call, shop, "operator", "get_import")
             eventually(lambda: status()["state"] == "done", "the import job is merged")
             eventually(partial(self._is_indexed, shop), "the search index is current")
-        answers = [self.send(shop, question) for question in self.questions]
+        answers = [self._answer(shop, question) for question in self.questions]
         return [self._stable(without_volatile(response)) for response in answers]
+
+    def _answer(self, shop: Shop, question: dict[str, Any]) -> dict[str, Any]:
+        """Send a recorded request, as the operator if its session has lost its rights.
+
+        A new login would change the stored data that is being compared.
+        """
+        if _asks_staff_to_log_in(response := self.send(shop, question)):
+            return self.send(shop, {**question, "as": "operator"})
+        return response
 
     def _has_bounced(self, shop: Shop) -> bool:
         """Return whether an order's confirmation and its documents have bounced."""
@@ -226,6 +238,11 @@ def _deduct_test_payment(answers: list[dict[str, Any]], order_id: str) -> None:
         if "unknown" in result:
             result["unknown"]["revenue"][0]["amount"] -= order["total"]
             result["unknown"]["orders"] -= 1
+
+
+def _asks_staff_to_log_in(response: dict[str, Any]) -> bool:
+    """Return whether a staff session is refused for predating format version 15."""
+    return "to use your staff rights" in response.get("error", {}).get("message", "")
 
 
 def install(shop: Shop, folder: Path) -> Record:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Iterator
 from unittest import mock
 
 import pytest
@@ -13,6 +14,7 @@ from cartnet.shop.accounts.common_passwords import is_common
 from cartnet.shop.sessions.users import RIGHTS
 from tests.shop import market
 from tests.shop.orders.cases import MarketCase
+from tests.shop.refusals import code_of
 
 RARE = "a few plain words"
 CHANGE = {"password": "password", "new_password": "iloveyou"}
@@ -56,6 +58,74 @@ def test_only_the_configured_password_is_exempt(
         assert login["common_password"]
     finally:
         shop.stop()
+
+
+@pytest.fixture
+def old_shop() -> Iterator[market.Market]:
+    shop = market.Market(version=versions.V14)
+    yield shop
+    shop.stop()
+
+
+def upgrade(shop: market.Market, *groups: str) -> None:
+    for name in groups or shop.groups:
+        shop.groups[name].upgrade(versions.NEWEST)
+    shop.run(2)
+
+
+def log_in(shop: market.Market, username: str, password: str) -> str:
+    return str(shop.ask("login", username=username, password=password)["session"])
+
+
+@pytest.mark.parametrize(("password", "rights"), [("password", []), (RARE, ["orders"])])
+def test_staff_log_in_once_after_the_upgrade(
+    old_shop: market.Market, password: str, rights: list[str]
+) -> None:
+    shop = old_shop
+    shop.ask("create_account", username="kim", password=password)
+    shop.ask("put_staff", shop.operator, user="kim", rights=["orders"])
+    older = log_in(shop, "kim", password)
+    shop.ask("find_orders", older)
+
+    upgrade(shop, "s1", "s2")
+    assert code_of(shop.ask, "find_orders", older) == "unauthenticated"
+    newer = log_in(shop, "kim", password)
+    upgrade(shop, "it", "lb")
+
+    for session in older, newer:
+        assert shop.ask("get_rights", session)["rights"] == rights
+
+
+def test_the_upgrade_logs_out_nobody_else(old_shop: market.Market) -> None:
+    shop = old_shop
+    shop.ask("create_account", username="ann", password="password")
+    customer = log_in(shop, "ann", "password")
+    token = shop.ask("create_token", shop.operator, name="till", rights=["orders"])
+
+    upgrade(shop)
+
+    assert shop.ask("get_rights", customer) == {"rights": []}
+    assert shop.order(customer)["user"] == "ann"
+    shop.ask("find_orders", token["token"])
+    shop.ask("list_staff", shop.operator)  # It has the configured password.
+
+
+def test_an_operator_who_chose_a_password_is_logged_out_once(
+    old_shop: market.Market,
+) -> None:
+    shop, older = old_shop, old_shop.operator
+    shop.ask("change_password", older, password=market.PASSWORD, new_password=RARE)
+    shop.run(2)
+    shop.ask("list_staff", older)
+
+    upgrade(shop)
+    assert code_of(shop.ask, "list_staff", older) == "unauthenticated"
+    newer = log_in(shop, "operator", RARE)
+    shop.calls["it"].on_step_down()
+    shop.calls["it"].on_elected()
+    shop.run(2)
+
+    shop.ask("list_staff", newer)
 
 
 class CommonPasswordTests(MarketCase):

@@ -41,17 +41,19 @@ export async function loadAccount() {
     return error.code === "unauthenticated" ? null : new StaffAccount(OPERATOR);
   }
   if (user === null || isGuest(user)) return null;
-  return user === OPERATOR && rights?.length
-    ? new StaffAccount(user)
-    : new StaffAccount(user, await loadPermissions());
+  if (user === OPERATOR && rights?.length) return new StaffAccount(user);
+  const permissions = await loadPermissions();
+  return permissions && new StaffAccount(user, permissions);
 }
 
+/** Resolve to the session's rights, or to null if it must log in again to use them. */
 async function loadPermissions() {
   for (;;) {
     try {
       return await api("GET", "/session/rights");
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
+      if (error.code === "unauthenticated") return null;
       if (!error.isTransient) return {};
       await sleep(RETRY_MS);
     }
