@@ -75,6 +75,7 @@ function addressNotices(orders, includesWarnings, waitsForPartner) {
   const reasonLeftOut = (/** @type {Api.Order} */ order) => {
     const hold = excludingHold(order, includesWarnings);
     if (hold) return textsOf(hold).label;
+    if (order.test) return "Test order";
     if (isPickup(order)) return "Pickup";
     if (!includesWarnings && waitsForPartner(order)) return "Waits for an order in the same parcel";
     return order.address || order.contact?.address ? null : "No address";
@@ -116,7 +117,9 @@ export async function prepareAddressDialog(selected, method) {
     ? selected
     : await findNewestOrders(Object.assign({}, toPack, filter), ORDERS_CHECKED_MAX);
   const isPartial = read.length >= ORDERS_CHECKED_MAX && !selected.length;
-  const orders = selected.length ? read : read.filter((o) => holdsOf(o).length && !o.tracking);
+  const orders = selected.length
+    ? read
+    : read.filter((order) => (order.test || holdsOf(order).length) && !order.tracking);
   const warnings = [
     await loadWithdrawalWarnings(read),
     isPartial &&
