@@ -65,7 +65,7 @@ def open_busy_shop(chromium: Browser, folder: Path) -> Iterator[BusyShop]:
         _hold(shop, browsers, orders["held"])
         _withdraw(browsers, orders["withdrawn"])
         eventually(
-            lambda: fetch_order(shop, orders["withdrawn"]).get("held_by"),
+            lambda: fetch_order(shop, orders["withdrawn"])["shipping_holds"],
             "the withdrawal is a hold",
         )
         eventually(
