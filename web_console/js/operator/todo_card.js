@@ -146,12 +146,19 @@ function consentRow(/** @type {Api.Order[]} */ orders) {
   });
 }
 
+/** Return whether the row about exchanges or about withdrawals already covers a held order. */
+function hasOwnRow(/** @type {Api.Order} */ order) {
+  const reasons = order.shipping_holds?.filter(({ level }) => level !== "warning") ?? [];
+  const isOnlyWithdrawn = reasons.length > 0 && reasons.every(({ kind }) => kind === "withdrawal");
+  return Boolean(order.exchange_problem) || isOnlyWithdrawn;
+}
+
 /**
  * Create a warning about the orders that an app holds, and a calm row for the pre-orders.
  * @param {Api.Response<"GET", "/orders/search">} page
  */
 function heldRows({ orders: all, next }) {
-  const orders = all.filter((order) => !order.exchange_problem); // Those have their own row.
+  const orders = all.filter((order) => !hasOwnRow(order));
   const waiting = orders.filter((order) => order.held_by?.every(isPreorderHold)).length;
   const held = orders.length - waiting;
   const atLeast = next ? "At least " : "";
