@@ -177,7 +177,7 @@ export class Socket extends EventTarget {
     if (this.unavailableResources.has(resource)) return;
     this.unavailableResources.add(resource);
     this.updateState();
-    for (let failing = true; failing; ) {
+    for (let failing = true; failing;) {
       await sleep(PROBE_MS);
       try {
         await probe();

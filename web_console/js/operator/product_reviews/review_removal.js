@@ -22,7 +22,7 @@ function openRemovalDialog(/** @type {() => unknown} */ onRemoved) {
   let removed = 0;
   const send = async () => {
     try {
-      for (let more = true; more; ) {
+      for (let more = true; more;) {
         /** @type {Api.RemovedReviews} */
         const part = await api("POST", "/uploaded-reviews/remove");
         removed += part.removed;

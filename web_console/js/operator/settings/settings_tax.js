@@ -189,7 +189,8 @@ function untaxedNotice(codes, countries, { home, hasHomeRates, needsOwnRates }, 
     names.push(hasHomeRates ? "the rest of the world outside the EU" : "the rest of the world");
   let text = "Orders that go there are not taxed, which may be right for exports.";
   if (codes.includes(home) || (codes.includes(EU) && home && isMember(home)))
-    text = "Orders in your own country are not taxed. Add its rate, unless your business is exempt.";
+    text =
+      "Orders in your own country are not taxed. Add its rate, unless your business is exempt.";
   else if (needsOwnRates)
     text =
       "Your sales to other EU countries exceed €10,000, so your own rates no longer suffice there.";

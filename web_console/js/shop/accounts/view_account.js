@@ -242,7 +242,7 @@ function downloadSection({ user }) {
     async () => {
       const account = await api("GET", "/account");
       const orders = [];
-      for (let next = ""; next !== null; ) {
+      for (let next = ""; next !== null;) {
         const before = next && `&before=${encodeURIComponent(next)}`;
         const page = await api("GET", `/orders?limit=${PAGE_SIZE}${before}`);
         orders.push(...page.orders);

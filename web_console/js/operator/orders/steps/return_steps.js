@@ -151,8 +151,7 @@ function cancel(order, done, options) {
     confirmLabel,
     danger: true,
     cancelLabel: "Go back",
-    send: (body, submission) =>
-      updateOrder(order, "cancel", { ...body, returned }, submission),
+    send: (body, submission) => updateOrder(order, "cancel", { ...body, returned }, submission),
     done: onSuccess(order, outcome, withSettlementOffer(order, done, options)),
   });
 }
