@@ -11,7 +11,7 @@ from tests.browser.browsers import ShopHelper, log_in, open_browsers
 from tests.browser.operator_page import choose_files, open_page, open_view
 from tests.browser.order_pages import download, fetch_order, order_row
 from tests.browser.settings_page import click, field, save
-from tests.browser.shops import BERLIN, BROOKLYN, NEW_YORK, set_up
+from tests.browser.shops import BERLIN, BROOKLYN, NEW_YORK, change_settings, set_up
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -146,6 +146,14 @@ def test_warnings_of_a_withdrawal_and_a_second_label(browsers, shop):
     page = open_page(browsers, shop, "orders")
     call("withdraw", {"name": "A", "email": order["contact"]["email"], "contract": "1"})
     eventually(lambda: fetch_order(shop, order)["shipping_holds"], "it has a hold")
+    assert download_addresses(page) == []
+
+    # In a shop that does not hold withdrawn orders, the withdrawal is only a warning.
+    change_settings(shop, {"withdrawal_holds": False})
+    eventually(
+        lambda: fetch_order(shop, order)["shipping_holds"][0]["level"] == "warning",
+        "the hold is a warning",
+    )
     assert download_addresses(page) == []
     click(page, "Download addresses …")
     expect(page.get_by_text("The file leaves out 1 order")).to_be_visible()
