@@ -229,7 +229,7 @@ def _deduct_test_payment(answers: list[dict[str, Any]], order_id: str) -> None:
     results = [each["ok"] for each in answers if isinstance(each.get("ok"), dict)]
     order = next(each for each in results if each.get("id") == order_id)
     for result in results:
-        for currency in result["sales"] if "to_pack" in result else ():
+        for currency in result["sales"] if "low_stock" in result else ():
             for day in currency["days"]:
                 if day["since"] <= order["placed_at"] < day["until"]:
                     day.pop("test_amount", None)
