@@ -83,7 +83,7 @@ def test_shortages_are_resolved_per_line(browsers: Browsers, shop: ShopHelper) -
     page.locator("#confirm").click()
     refused = page.locator("#refused")
     expect(refused).to_contain_text("Not enough in stock")
-    refused.get_by_role("button", name="Set A few to 3").click()
+    refused.get_by_role("button", name="Set to 3: A few").click()
     refused.get_by_role("button", name="Remove None left").click()
     expect(refused.get_by_text("Resolved")).to_have_count(2)
     expect(refused.get_by_role("heading")).to_be_focused()

@@ -55,7 +55,7 @@ export function shortageNotice({ cart, inventory }, { details }) {
                   type: "button",
                   class: "button small",
                   "data-focus": `set ${item}`,
-                  "aria-label": interpolate(gettext("Set %(name)s to %(quantity)s"), {
+                  "aria-label": interpolate(gettext("Set to %(quantity)s: %(name)s"), {
                     name,
                     quantity: available,
                   }),
