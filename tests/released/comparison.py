@@ -57,7 +57,7 @@ NEW_NAMES: Final = {
 """Fields that list names, and those that may follow the names in an old archive."""
 
 PROSE_PATHS: Final = re.compile(
-    r"(.+\.)?(message|errors\.\d+\.reason|notices\.\d+\.text)|err"
+    r"(.+\.)?(message|(errors|bad_rows)\.\d+\.reason|notices\.\d+\.text)|err"
 )
 """The paths of error messages, an import's remarks and a command's standard error."""
 
@@ -114,6 +114,8 @@ PATTERNS: Final = {
     r"\b\d+ bytes\b": "N bytes",
     # An export's last column names the shop, whose id is random.
     r'[,;]"(export_digest|[b-z]{8}A[A-Za-z]{17,})"': "",
+    # In a parsed export, the hashes of the fields in that column are still compared.
+    r"^[b-z]{8}(A[A-Za-z]{17,}?)(y[b-z]{8})?$": r"CHECKSUM\1",
 }
 """Patterns for text that differs from run to run, with their placeholders."""
 

@@ -22,6 +22,8 @@ from typing import Any, Final
 
 from tests.released.comparison import NO_RESPONSE, Difference
 
+_OVERVIEW_WITH_TEST_PAYMENT: Final = 'op@lb0> {"id": 32, "call": "get_overview", *'
+
 INTENDED: Final[Sequence[Difference]] = [
     # This optional field was sent only at formats below 11, which are no longer served.
     Difference(
@@ -36,6 +38,52 @@ INTENDED: Final[Sequence[Difference]] = [
     Difference(request="*preview=true*", at="*preview.fields", released="*", today="*"),
     # Withdrawn orders are put on hold by default.
     Difference(request="*", at="*.withdrawal_holds", released="False", today="True"),
+    # The overview leaves out test payments, such as the one with Stripe's test key.
+    Difference(
+        request="curl /api/v1/openapi.json",
+        at="body.schemas.DaySales.test_amount",
+        released="there",
+        today="(missing)",
+    ),
+    *(
+        Difference(_OVERVIEW_WITH_TEST_PAYMENT, f"ok.sales.0.days.6.{name}", *values)
+        for name, *values in (
+            ("orders", "2", "1"),
+            ("amount", "4935", "2458"),
+            ("refunded", "1791", "100"),
+            ("test_amount", "2477", "(missing)"),
+        )
+    ),
+    # Turnover is the total less the refunds.
+    Difference(
+        request="curl '/api/v1/orders.csv?any_refund=true' *",
+        at="body.0.Turnover",
+        released="21.10",
+        today="13.00",
+    ),
+    # An unpaid order has no turnover.
+    Difference(
+        request="curl /api/v1/orders.csv *",
+        at="body.0.Turnover",
+        released="7.90",
+        today="0.00",
+    ),
+    # A backup has the credentials by default.
+    Difference(
+        request="$ *cartnet backup *.backup",
+        at="out",
+        released="The backup has no passwords, so every user needs a new one after a"
+        " restore. Use --with-credentials to include them.\n",
+        today="*.backup: * groups, N rows, 0 uploaded pictures\n",
+    ),
+    # Removing the sample does more than end the sale, and trial orders are tests.
+    *(
+        Difference("$ cartnet sample --shop", "out", advice, "added 20 sample items *")
+        for advice in (
+            "Before you sell, end the sale with `cartnet sample --remove`.",
+            "A trial order that you ship gets a real invoice number.",
+        )
+    ),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
 

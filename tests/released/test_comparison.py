@@ -70,6 +70,14 @@ class ComparisonTests(SynchronousTestCase):
         self.assertEqual(normalise("988b87e76cea0151-18", names), "{order}")
         self.assertEqual(normalise("988b87e76cea0151-19", names), "ORDER")
 
+    def test_export_digest(self) -> None:
+        """A digest may name the shop, but must keep the hashes of the fields."""
+        old = {"export_digest": "bzgkphttAttrwkfhvBppvzdnvw"}
+        new = "dzpfvzhvAttrwkfhvBppvzdnvwyvqgzwndp"
+        self.assertEqual(self.found(old, {"export_digest": new}), [])
+        other = {"export_digest": new.replace("Bpp", "Bqq")}
+        self.assertEqual(self.found(old, other), ["export_digest"])
+
     def test_lines(self) -> None:
         """Lines may be added anywhere, and columns at the end of a line."""
         more = (

@@ -202,6 +202,8 @@ class Record(msgspec.Struct):
                 is_export = question["call"] == "export_guest"
                 for_customer = is_export or question["as"] not in _STAFF
                 released = hide_staff(released, today, for_customer=for_customer)
+            if question["call"] == "list_receivers" and shop.mail is None:
+                self._undo_new_failures(today, released)
             assert without_new_fields(today, released) == released, (
                 question,
                 today,
@@ -209,6 +211,20 @@ class Record(msgspec.Struct):
             )
         for name, digest in self.pictures.items():
             assert sha256(shop.http(f"/pictures/{name}")).hexdigest() == digest
+
+    def _undo_new_failures(
+        self, today: dict[str, Any], released: dict[str, Any]
+    ) -> None:
+        """Remove a failure of mail that was waiting, but had not been tried yet.
+
+        Without a mail server, its first attempt fails soon after the data is opened.
+        """
+        pairs = zip(today["ok"]["receivers"], released["ok"]["receivers"], strict=True)
+        for now, then in pairs:
+            was_untried = then["waiting"] and then["failing_since"] is None
+            if was_untried and (now["failing_since"] or 0) >= self.stopped_at:
+                assert "Connection was refused" in now["why"], now
+                now.update(failing_since=None, why=None)
 
     def _stable(self, value: Any) -> Any:
         """Remove the times that depend on when the data is opened."""

@@ -61,6 +61,14 @@ def go_back(cluster, *arguments):
     )
 
 
+def start_release(cluster):
+    """Start the latest release on the files that a stopped or killed shop has left."""
+    use(cluster, LATEST)
+    # The release would log a stale PID file as a critical error.
+    (cluster.folder / "twistd.pid").unlink(missing_ok=True)
+    cluster.start_all()
+
+
 def copies(cluster):
     return sorted(path.name for path in cluster.folder.glob("db/before-*"))
 
@@ -78,7 +86,7 @@ def assert_goes_back_to(cluster, orders, *options):
     use(cluster, LATEST)
     done = go_back(cluster, *options)
     assert done.returncode == 0, done
-    cluster.start_all()
+    start_release(cluster)
     with cluster.operator() as operator:
         found = operator.call("find_orders")["orders"]
     assert {order["id"] for order in found} == set(orders)
@@ -221,8 +229,6 @@ def test_new_order_is_dropped_only_on_request(cluster, orders, tmp_path, is_kill
     cluster.wait_until_upgraded()
     lost = buy(cluster)
     cluster.kill("all") if is_killed else cluster.stop()
-    # The older release would log a stale PID file as a critical error.
-    (cluster.folder / "twistd.pid").unlink(missing_ok=True)
     use(cluster, LATEST)
     older, link = tmp_path / "older", tmp_path / "link"
     older.mkdir()
@@ -283,7 +289,7 @@ def test_raised_order_number_is_not_reused(cluster, has_orders):
     assert "rehearsal" not in done.stdout
     assert "the backup" not in done.stdout
     assert "since the upgrade, revoke them again" in done.stdout
-    cluster.start_all()
+    start_release(cluster)
     new = buy(cluster)
     with cluster.operator() as operator:
         numbers = {o["id"]: o["number"] for o in operator.call("find_orders")["orders"]}
@@ -352,8 +358,7 @@ def test_full_disk(cluster, orders, is_full):
     (cluster.folder / "outside").rename(cluster.folder / "db")
     assert copies(cluster) == []
 
-    use(cluster, LATEST)
-    cluster.start_all()
+    start_release(cluster)
     cluster.stop()
     use(cluster)
     (cluster.folder / "db" / SKIP_NAME).touch()

@@ -135,15 +135,16 @@ def test_stored_withdrawals_and_exchanges_become_holds(tmp_path: Path) -> None:
         assert [(each["what"], each["note"]) for each in changes] == [
             ("held", "exchange")
         ]
+        # The upgrade has turned on withdrawal_holds.
         hold = {
             "kind": "withdrawal",
-            "level": "warning",
+            "level": "manual",
             "order": withdrawn,
             "verified": True,
         }
         eventually(
             lambda: hold in call("get_order", order=withdrawn)["shipping_holds"],
-            "a mark",
+            "the withdrawal's hold",
         )
 
 
