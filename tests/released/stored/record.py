@@ -184,7 +184,7 @@ class Record(msgspec.Struct):
         """
         both = [self.current_answers(shop), self._stable(self.answers)]
         if not shop.runs_release and "test payment" in self.orders:
-            _deduct_test_payment(both[1], self.orders["test payment"])
+            _deduct_test_payment(self.questions, both[1], self.orders["test payment"])
         if restored:
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
         if restored or shop.server is not None:
@@ -237,23 +237,29 @@ class Record(msgspec.Struct):
         return {k: self._stable(v) for k, v in value.items() if k not in late}
 
 
-def _deduct_test_payment(answers: list[dict[str, Any]], order_id: str) -> None:
+def _deduct_test_payment(
+    questions: list[dict[str, Any]], answers: list[dict[str, Any]], order_id: str
+) -> None:
     """Take an order that has no source out of the recorded sales figures.
 
     Releases up to 0.13.0 counted a test payment as revenue.
     """
-    results = [each["ok"] for each in answers if isinstance(each.get("ok"), dict)]
-    order = next(each for each in results if each.get("id") == order_id)
-    for result in results:
-        for currency in result["sales"] if "low_stock" in result else ():
+
+    def results_of(call: str) -> list[dict[str, Any]]:
+        pairs = zip(questions, answers, strict=True)
+        return [a["ok"] for q, a in pairs if q["call"] == call and "ok" in a]
+
+    order = next(each for each in results_of("get_order") if each["id"] == order_id)
+    for overview in results_of("get_overview"):
+        for currency in overview["sales"]:
             for day in currency["days"]:
                 if day["since"] <= order["placed_at"] < day["until"]:
                     day.pop("test_amount", None)
                     day["amount"] -= order["total"]
                     day["orders"] -= 1
-        if "unknown" in result:
-            result["unknown"]["revenue"][0]["amount"] -= order["total"]
-            result["unknown"]["orders"] -= 1
+    for sources in results_of("get_sources"):
+        sources["unknown"]["revenue"][0]["amount"] -= order["total"]
+        sources["unknown"]["orders"] -= 1
 
 
 def _asks_staff_to_log_in(response: dict[str, Any]) -> bool:
