@@ -153,15 +153,15 @@ class ComparisonTests(SynchronousTestCase):
             self.assertEqual(found, expected, text)
 
     def test_advice_keeps_its_data(self) -> None:
-        for request, old, new in (
-            ("me@admin> add-replica", "replicas = {a} - {b}", "replicas = {b} {a}"),
-            ("$ cartnet import-catalog a", "2 new, 5 removed", "5 new, 2 removed"),
+        for request, old, new, count in (
+            ("me@admin> add-replica", "replicas = {a} - {b}", "replicas = {b} {a}", 1),
+            ("$ cartnet import-catalog a", "2 new, 5 removed", "5 new, 2 removed", 2),
         ):
             released = {"out": f"done\nso: {old}\n"}
             reworded = {"out": f"done\nnow: {old}\n"}
             self.assertEqual(self.found(released, reworded, request), [])
             changed = {"out": f"done\nso: {new}\n"}
-            self.assertEqual(self.found(released, changed, request), ["out"])
+            self.assertEqual(self.found(released, changed, request), ["out"] * count)
 
 
 class IntendedTests(SynchronousTestCase):
