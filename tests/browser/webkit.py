@@ -9,8 +9,17 @@ import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import override
 
 from selenium.webdriver import WebKitGTK, WebKitGTKOptions, WebKitGTKService
+
+
+class _Driver(WebKitGTKService):
+    """WebKit's driver, which is stopped by a signal alone."""
+
+    @override
+    def send_remote_shutdown_command(self) -> None:
+        """Send nothing. The driver answers 404, and Selenium leaves that unclosed."""
 
 
 @contextmanager
@@ -36,7 +45,7 @@ def open_webkit(home: Path) -> Iterator[WebKitGTK]:
     options.binary_location = str(next(Path("/usr/lib").glob("*/webkit*/MiniBrowser")))
     options.add_argument("--automation")
     with _virtual_screen() as display:
-        service = WebKitGTKService(
+        service = _Driver(
             shutil.which("WebKitWebDriver"),
             env={"DISPLAY": display, "HOME": str(home), "PATH": os.defpath},
         )
