@@ -520,11 +520,16 @@ def order_row(page, order):
 
 
 @pytest.fixture
-def withdraw(shop):
-    """Provide a function that sends a statement, which is resolved after the test."""
+def withdraw(shop, holds):
+    """Provide a function that sends a statement, which is resolved after the test.
+
+    The test's parameter ``holds`` is the setting ``withdrawal_holds``. Without it, a
+    withdrawal is only a warning.
+    """
     call, sent = shop.operator.call, []
     version = call("get_settings")["version"]
-    call("change_settings", {"expected_version": version, "withdrawal": True})
+    settings = {"withdrawal": True, "withdrawal_holds": holds}
+    call("change_settings", {"expected_version": version, **settings})
 
     def send(order, held):
         """Withdraw from ``order``, and wait until the order ``held`` has the hold."""
@@ -541,6 +546,7 @@ def withdraw(shop):
         call("resolve_withdrawal", {"withdrawal": each["id"]})
 
 
+@pytest.mark.parametrize("holds", [False], ids=["warned"])
 def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(
     visit, shop, withdraw, request
 ):
@@ -584,8 +590,9 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(
     expect(page.get_by_text(warning)).to_be_visible()
 
 
+@pytest.mark.parametrize("holds", [True, False], ids=["held", "warned"])
 def test_a_withdrawal_that_arrives_after_the_preview_stops_the_upload(
-    visit, shop, withdraw
+    visit, shop, withdraw, holds
 ):
     original = ship(shop)
     free = exchange_by_api(shop, original)
@@ -599,17 +606,22 @@ def test_a_withdrawal_that_arrives_after_the_preview_stops_the_upload(
     withdraw(original, free)
     button.click()
 
-    expect(page.get_by_text("1 order with a warning skipped")).to_be_visible()
+    summary = "0 orders shipped." if holds else "1 order with a warning skipped"
+    expect(page.get_by_text(summary)).to_be_visible()
     expect(page.get_by_role("row", name="Row 2")).to_contain_text("has withdrawn")
     assert fetch_order(shop, free)["delivery"] == "open"
     choose_files(page, labels)
-    page.get_by_label("Include orders with warnings").check()
-    button.click()
-    expect(page.get_by_text("1 order shipped.")).to_be_visible()
+    if holds:
+        expect(page.get_by_text("nothing to ship")).to_be_visible()
+    else:
+        page.get_by_label("Include orders with warnings").check()
+        button.click()
+        expect(page.get_by_text("1 order shipped.")).to_be_visible()
 
 
+@pytest.mark.parametrize("holds", [True, False], ids=["held", "warned"])
 def test_a_withdrawal_that_the_list_does_not_show_yet_stops_packing(
-    visit, shop, withdraw
+    visit, shop, withdraw, holds
 ):
     original = ship(shop)
     free = exchange_by_api(shop, original)
@@ -624,6 +636,10 @@ def test_a_withdrawal_that_the_list_does_not_show_yet_stops_packing(
     pack.click()
 
     expect(page.get_by_text("is now marked “Withdrawal”")).to_be_visible()
+    if holds:
+        expect(row).to_have_count(0)
+        page.get_by_role("link", name="On hold").click()
+        row.get_by_role("checkbox").check()
     expect(row).to_contain_text("Withdrawal")
     assert fetch_order(shop, free)["delivery"] == "open"
     pack.click()
