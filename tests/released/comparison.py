@@ -182,6 +182,8 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
         case [{"id": str()}, *_] if key == "refunds":
             # A refund's id is a log index.
             return [normalise({**refund, "id": "N"}, names) for refund in value]
+        case str() if key == "postcode_example":
+            return value  # It may happen to equal a port.
         case str() if key == "refund" and value.isdigit():
             return "N"
         case str() if key == "id" and re.fullmatch(r"\d{1,15}-\d+", value):

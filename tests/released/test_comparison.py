@@ -70,6 +70,10 @@ class ComparisonTests(SynchronousTestCase):
         self.assertEqual(normalise("988b87e76cea0151-18", names), "{order}")
         self.assertEqual(normalise("988b87e76cea0151-19", names), "ORDER")
 
+    def test_postcode_is_no_port(self) -> None:
+        form = {"postcode_example": "26133"}
+        self.assertEqual(normalise(form, {"lb0": "26133"}), form)
+
     def test_export_digest(self) -> None:
         """A digest may name the shop, but must keep the hashes of the fields."""
         old = {"export_digest": "bzgkphttAttrwkfhvBppvzdnvw"}

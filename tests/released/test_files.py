@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from hashlib import sha256
 from pathlib import Path
+from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -13,11 +14,13 @@ from tests.released.files import (
     Recording,
     reserved_ports,
     responses_to,
+    send_with_retry,
     start,
     unpack,
     without_new_fields,
 )
 from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 
 HOUR = 3600
@@ -57,8 +60,8 @@ class FilesTests(SynchronousTestCase):
             temporary_cluster(Path(self.mktemp()), ports=PORTS) as cluster,
         ):
             recording = unpack(cluster.folder)
-            requests = [(each.group, each.request) for each in recording.questions]
             start(cluster, recording.stopped_at)
+            requests = self._renew_operator_session(cluster, recording)
             now = responses_to(cluster, requests)
             for question, response in zip(recording.questions, now, strict=True):
                 then = question.answer
@@ -77,6 +80,27 @@ class FilesTests(SynchronousTestCase):
             start(cluster, recording.stopped_at + HOUR)
             self.assertEqual(responses_to(cluster, requests), latest)
             cluster.stop()
+
+    def _renew_operator_session(
+        self, cluster: ProcessCluster, recording: Recording
+    ) -> list[tuple[str, dict[str, Any]]]:
+        """Return the requests with a new session, once the upgrade ends the old one."""
+        requests = [(each.group, each.request) for each in recording.questions]
+        sessions = {request.get("session", "") for _, request in requests}
+        (old,) = [each for each in sessions if each.startswith("it.")]
+
+        def has_ended() -> bool:
+            whoami = {"call": "whoami", "args": {}, "session": old}
+            response = send_with_retry(cluster.balancers[0], whoami)
+            return bool(response.get("error", {}).get("code") == "unauthenticated")
+
+        eventually(has_ended, "the operator's session has ended")
+        with cluster.operator() as operator:
+            new = {"session": operator.session}
+        return [
+            (group, request | new if request.get("session") == old else request)
+            for group, request in requests
+        ]
 
     def _continue_shopping(self, cluster: ProcessCluster, recording: Recording) -> None:
         """Add one item to each cart, check out, and verify the remaining stock."""

@@ -181,6 +181,8 @@ def test_replica_files_keep_their_rows(
                     del row["sent_at"]  # A slow run lasts until a mail's next attempt.
                 if place[1] == "alarms" and row["name"] == "problems":
                     del row["state"]  # A slow run lasts until a check for problems.
+                if place[1] == "unsubscribes" and row["is_pending"]:
+                    del row["is_pending"]  # A slow run lasts until the sweep.
                 if place[1] == "catalogue_reload" and release == "0.8.0":
                     del row["revision"]  # New rules for prior prices cause a reload.
                 assert any(row.items() <= each for each in today), (place, row)
