@@ -298,7 +298,7 @@ def test_two_colleagues_cannot_exchange_the_same_units(browsers, visit, shop):
     original = ship(shop)
     ann, ben = visit(original), visit(original)
     first, second = quote_even(ann, 2), quote_even(ben, 2)
-    first.get_by_label("Delivery").select_option(label="Handed over now")
+    first.get_by_label("Delivery", exact=True).select_option(label="Handed over now")
     confirm(first, "Create free order")
     second.get_by_role("button", name="Create free order").click()
 

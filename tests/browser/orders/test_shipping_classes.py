@@ -196,7 +196,7 @@ def test_an_exchange_warns_of_a_surcharge_and_extra_days_if_shipped(browsers, sh
     expect(modal).to_contain_text("shipping surcharge of €12.00")
     expect(modal).to_contain_text("5 working days to make")
 
-    modal.get_by_label("Delivery").select_option(label="Handed over now")
+    modal.get_by_label("Delivery", exact=True).select_option(label="Handed over now")
 
     expect(modal.locator(".notice.warn")).to_have_count(0)
 
