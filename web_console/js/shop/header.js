@@ -59,7 +59,8 @@ export function header({ session, settings, cart }) {
   function drawCartLink() {
     const unitCount = session.user || session.expired ? cart.count : 0;
     cartCount.hidden = unitCount === 0;
-    setText(cartCount, unitCount > 99 ? "99+" : unitCount);
+    const count = unitCount > 99 ? "99+" : formatInteger(unitCount);
+    setText(cartCount, count);
     setAttribute(
       links.cart,
       "aria-label",
@@ -71,7 +72,7 @@ export function header({ session, settings, cart }) {
               "Cart, %(count)s items, %(total)s",
               unitCount,
             ),
-            { count: formatInteger(unitCount), total: formatMoney(cart.sum) },
+            { count, total: formatMoney(cart.sum) },
           ),
     );
   }
