@@ -45,7 +45,9 @@ async def find_refusal(
         [(item, units[item.id]) for item in items if units[item.id]]
         for units in (before, after)
     )
-    if not can_carry(method, new):
+    added = [(item, units) for item, units in new if units > before[item.id]]
+    # If the order did not suit its method before, only the new items are judged.
+    if not can_carry(method, new if can_carry(method, old) else added):
         return ApiError(
             "conflict",
             f'The shipping method "{method.name}" cannot carry the new items. To swap'
