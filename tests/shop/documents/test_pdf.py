@@ -43,8 +43,9 @@ def runs_of(page):
     runs = []
 
     def visit(text, _, matrix, font, size):
-        if text.strip():
-            runs.append((text.strip(), f"{font['/BaseFont']} {size}", *matrix[4:]))
+        # pypdf separates runs with a null character if their font has no space.
+        if text := text.removeprefix("\0").strip():
+            runs.append((text, f"{font['/BaseFont']} {size}", *matrix[4:]))
 
     page.extract_text(visitor_text=visit)
     return runs
@@ -111,7 +112,7 @@ def test_the_xml_is_attached_and_declared_only_if_there_is_one():
     assert b"<fx:ConformanceLevel>EN 16931<" in hybrid.xmp_metadata.stream.get_data()
     assert dict(plain.attachments) == {}
     assert b"factur-x" not in plain.xmp_metadata.stream.get_data()
-    assert "Test payment" in text_of(pdf_of("plain"))
+    assert "This is a test order." in text_of(pdf_of("plain"))
 
 
 def test_a_hundred_lines_repeat_the_head_and_count_the_pages():
