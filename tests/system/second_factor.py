@@ -94,7 +94,7 @@ def check_backup_and_removal(
         run_tool(cluster, "backup", name, *flags)
         with zipfile.ZipFile(cluster.folder / name) as archive:
             content = b"".join(map(archive.read, archive.namelist()))
-        assert {user.secret.encode() in content for user in users} == {bool(flags)}
+        assert {user.secret.encode() in content for user in users} == {not flags}
     for user in users:
         assert user.secret not in cluster.logs()
         run_tool(cluster, "ctl", "remove-totp", user.credentials["username"].upper())

@@ -196,7 +196,7 @@ def test_paying_a_replaced_order_needs_a_confirmation(browsers, visit, shop):
 
 def test_a_colleague_learns_that_the_refund_now_pays_for_a_copy(visit, shop):
     original = ship(shop)
-    shop.operator.call("cancel_order", {"order": original["id"]})
+    shop.operator.call("cancel_order", {"order": original["id"], "returned": True})
     page = visit(original)
     page.get_by_role("button", name="Mark as refunded").first.click()
     modal = dialog(page, "as refunded")

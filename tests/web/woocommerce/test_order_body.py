@@ -105,7 +105,7 @@ def test_random_shops(seed, by_staff):
             if goodwill := shop.random.choice((0, left // 3)):
                 shop.refund(order, amount=goodwill)
             if left:
-                shop.staff("cancel_order", order=order["id"])
+                shop.staff("cancel_order", order=order["id"], returned=True)
             check(read(shop, order))
             items = order_body(read(shop, order), {}, SITE)["line_items"]
             paid = [cents([item], "total", "total_tax") for item in items]
