@@ -170,9 +170,11 @@ def install_latest_release(server: Server) -> None:
     released.extract(released.LATEST, server.path("/root/old"))
     # The release's archive lacks the files that package it.
     server.run("cp pyproject.toml setup.py /root/old")
+    # Only today's libraries are at hand, and they need the Python of .ci/debian.
+    server.run("cp deploy/constraints.txt /root/old/deploy")
     page = server.path("/root/old/docs/operator/README.md").read_text()
     commands = re.findall(r"(?s)## Installing\n.*?```\n(.*?)```", page)[0]
-    server.run(f"cd /root/old\n{commands}")
+    server.run(f"(cd /root/old\nPATH=/opt/python/bin:$PATH\n{commands})")
 
 
 def check_out(target: Path) -> None:

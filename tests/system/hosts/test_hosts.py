@@ -43,6 +43,7 @@ class Host:
             text = text.replace("127.0.0.1", machine.address)
             text = text.replace("10.0.0.", "127.10.0.")
         text = text.replace("# secret =", f"secret = {SECRET}")
+        text = text.replace("start_closed = yes", "")  # The test buys a demo item.
         for place in ("/etc/cartnet", "/var/lib/cartnet", "/var/log/cartnet"):
             text = text.replace(place, str(folder / place.split("/")[-2]))
         self.configuration = self.certificates / "cartnet.ini"
