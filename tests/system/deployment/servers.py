@@ -27,7 +27,7 @@ RELEASED = (
 ENVIRONMENT = {
     "PATH": "/commands:/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME": "/root",
-    "REAL_PYTHON": str(Path(sys.executable).resolve()),
+    "REAL_PYTHON": str(Path(sys.base_prefix, "bin", "python3")),
     "PIP_NO_INDEX": "1",
     # pip reads this as the value of --build-isolation.
     "PIP_NO_BUILD_ISOLATION": "0",
