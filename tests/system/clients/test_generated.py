@@ -53,7 +53,7 @@ def test_openapi_python_client(shop: AppShop, operations: dict[str, Any]) -> Non
     generated = (shop.folder / "httpx_shop" / "models" / "__init__.py").read_text()
     schemas = json.loads((shop.folder / DOCUMENT).read_text())["components"]["schemas"]
     titles = {schema["title"] for schema in schemas.values()}
-    assert titles - set(re.findall(r"import (\w+)", generated)) == set()
+    assert titles - set(re.findall(r"\bimport (\w+)", generated)) == set()
     check_client(shop, operations, "openapi_python_client_shopper.py", "carol")
 
 
