@@ -65,7 +65,9 @@ def test_three_hosts(tmp_path: Path) -> None:
     with internet_of(tmp_path, 3) as internet:
         servers = [old_server(internet, number) for number in range(3)]
         workstation = Workstation(tmp_path / "workstation", servers)
-        workstation.run(printed_commands(workstation.run(init)))
+        commands = printed_commands(workstation.run(init))
+        # The workstation has today's release, which writes a key that the hosts lack.
+        workstation.run(f"sed -i /^start_closed/d hosts/cartnet.ini\n{commands}")
         for server in servers:
             internet.get(server, f"{ORIGIN}/readyz")
         shop.add_lamp(internet, servers[0])
