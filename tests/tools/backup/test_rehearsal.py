@@ -77,7 +77,7 @@ def test_the_mark_survives_a_backup_and_reaches_new_shards(drill):
     copy, report = copy_of(drill, "copy", elsewhere().with_group(added))
     assert "was made from a rehearsal" in report
     rows = [group_row(f, "rehearsal, minimum_version") for f in copy.data.glob("*.db")]
-    assert rows == 5 * [(drill.rehearsal, versions.V9)]
+    assert rows == 5 * [(drill.rehearsal, versions.OLDEST_SERVED)]
 
 
 def test_no_two_copies_share_a_secret(real, drill):
