@@ -195,14 +195,17 @@ def test_upgrading_and_going_back(internet):
     assert sell(server) | orders == shop.all_orders(server)
     assert "expect_data" not in server.run(f"{shop.CARTNET} doctor")
 
-    server.run(guide("Going back"))
+    succeeded, output = server.attempt(guide("Going back"))
+    assert (succeeded, "Going back drops these changes" in output) == (False, True)
+    going_back = guide("Going back").replace("go-back.sh", "go-back.sh --drop-changes")
+    server.run(going_back)
     server.wait_until_serving()
     assert f"cartnet {released.LATEST}," in server.journal()
     assert shop.all_orders(server) == orders
 
     # The script is now outdated: it would drop the orders since.
     orders |= sell(server)
-    assert not server.attempt(guide("Going back"))[0]
+    assert not server.attempt(going_back)[0]
     server.run("systemctl start cartnet")
     server.wait_until_serving()
     assert shop.all_orders(server) == orders
