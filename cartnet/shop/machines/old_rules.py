@@ -213,6 +213,10 @@ WITHDRAWAL_HOLDS: Final = Capability(versions.V15)
 
 SINGLE_REFUNDS: Final = Capability(versions.V15)
 """Staff cannot refund an order while Stripe's dashboard is refunding all of it."""
+
+MATCHES_NEVER_DUE: Final = Capability(versions.V15)
+"""A late payment that a successor already has is never shown as due for a refund."""
+
 TRIAL_ORDERS: Final = Capability(versions.V15)
 """An order that is placed through a trial link is a test order."""
 

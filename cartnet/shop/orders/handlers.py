@@ -39,6 +39,7 @@ from cartnet.shop.orders.search.page_search import PageSearch
 from cartnet.shop.orders.views import for_customer, for_download, for_staff
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import MovePayment
+from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -162,11 +163,12 @@ class OrderHandlers:
     ) -> PlacedOrder:
         """Record a payment. If a successor already has it, respond after the move.
 
-        An earlier response would tell the caller that a refund is due.
+        The response then includes the move, like that of any later repetition.
         """
         order = await self._change_order(context)
         paid = order.payment
-        if paid and paid.matched_by == "reference" and paid.refund == "due":
+        is_moved = any(each.what == MOVED for each in order.changes or ())
+        if paid and paid.matched_by == "reference" and not is_moved:
             assert paid.matched_order is not None, "a match names its order"
             move = MovePayment(
                 None, None, order.id, paid.matched_order, context.args.by

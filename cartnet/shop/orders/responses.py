@@ -205,7 +205,7 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
             order = replace(order, test=False)
         whole_refund = None
         if row.status == "cancelled":
-            refunds = refunds or [history.of_cancellation(row, changes)]
+            refunds = refunds or [history.of_cancellation(tables, row, paid, changes)]
             statuses = {refund.status for refund in refunds if refund.amount}
             statuses = statuses or {refunds[0].status}
             whole_refund = statuses.pop() if statuses in ({"due"}, {"done"}) else None

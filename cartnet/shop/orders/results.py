@@ -185,8 +185,8 @@ class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
         replaced, the number of the new order that had already been paid the same
         amount. Only staff see it.
     :ivar matched_by: ``reference`` if ``matched_order`` has this very payment, which is
-        therefore moved and must not be refunded. ``amount`` if only the amounts match,
-        so that staff have to decide. Only staff see it.
+        therefore moved, so that ``refund`` is ``done``. ``amount`` if only the amounts
+        match, so that staff have to decide. Only staff see it.
     :ivar under_review: Whether staff have yet to decide if the order that replaced this
         one has the same payment. The refund may then not be owed. Only the customer
         sees it.

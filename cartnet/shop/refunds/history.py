@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.results import Change
-    from cartnet.shop.orders.tables import OrderRow
+    from cartnet.shop.orders.tables import OrderRow, PaymentRow
 
 CANCELLATION: Final = "cancellation"
 """The id of the full refund that staff owe after a paid order is cancelled.
@@ -152,10 +152,19 @@ def after_changes(
     return refunds, named
 
 
-def of_cancellation(order: OrderRow, changes: Sequence[Change]) -> Refund:
-    """Describe the refund :data:`CANCELLATION` of a paid and cancelled order."""
+def of_cancellation(
+    tables: Tables, order: OrderRow, payment: PaymentRow, changes: Sequence[Change]
+) -> Refund:
+    """Describe the refund :data:`CANCELLATION` of a paid and cancelled order.
+
+    If a successor already has the payment, the refund is done even before the move is
+    recorded. A program would otherwise pay it when it reads the payment's event.
+    """
     causes = ("cancelled", "paid", "settled")
-    is_done = any(change.what in ("refunded", MOVED) for change in changes)
+    is_done = any(change.what in ("refunded", MOVED) for change in changes) or (
+        payment.matched_by == "reference"
+        and old_rules.MATCHES_NEVER_DUE.is_available(group.version(tables))
+    )
     return Refund(
         **asdict(refundable(order, []).everything()),
         id=CANCELLATION,

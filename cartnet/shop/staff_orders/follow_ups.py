@@ -83,7 +83,7 @@ def check_replacement(original: Order, currency: Currency) -> CommandRejected | 
         return None
     if any(change.what == MOVED for change in original.changes or ()):
         return ALREADY_MOVED
-    if payment.refund == "done":
+    if payment.refund == "done" and payment.matched_by != "reference":
         return PAYMENT_REFUNDED
     is_whole = [refund.id for refund in original.refunds] == [CANCELLATION]
     if payment.provider or not is_whole or not is_in_currency(original, currency):

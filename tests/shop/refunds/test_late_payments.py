@@ -6,9 +6,11 @@ import msgspec
 import pytest
 
 from cartnet.base import versions
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.notifications.mails.owner_mail import owner_mail
 from cartnet.shop.orders.results import Order
+from cartnet.shop.refunds import moves
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of, reason_of
 from tests.shop.staff_orders.entries import cancel, draft, enter, reread, token
@@ -200,3 +202,31 @@ def test_shard_of_an_older_version_keeps_its_result():
         "refund": "due",
     }
     shop.stop()
+
+
+def test_no_event_shows_a_matched_payment_as_due(shop, original, bank):
+    replace(shop, original, by="transfer", reference="TX 1")
+    report(shop, bank, original)
+    shop.run(2)
+
+    orders = [each["order"] for each in shop.staff("list_order_events")["events"]]
+    paid = [o for o in orders if o["id"] == original["id"] and "payment" in o]
+
+    statuses = [(o["payment"]["refund"], o["refunds"][0]["status"]) for o in paid]
+    assert statuses == [("done", "done")] * 2
+
+
+def test_matched_payment_is_not_due_while_its_move_is_outstanding(
+    shop, original, bank, monkeypatch
+):
+    replace(shop, original, by="transfer", reference="TX 1")
+    with monkeypatch.context() as patch:
+        refusal = CommandRejected("conflict", "The move was interrupted.")
+        patch.setattr(moves, "move", lambda *_: refusal)
+        assert code_of(report, shop, bank, original) == "conflict"
+
+        assert reread(shop, original)["payment"]["refund"] == "done"
+        assert due(shop) == []
+        assert shop.staff("find_orders", refund=True)["orders"] == []
+
+    assert report(shop, bank, original)["changes"][-1]["what"] == "refund_moved"

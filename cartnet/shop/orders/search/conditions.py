@@ -23,8 +23,14 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.search.slices import Sql
 
 
+# A payment that is matched by reference keeps its flag only until it has been moved.
+_DUE_PAYMENTS: Final = (
+    "SELECT log_index FROM payments"
+    " WHERE due = 1 AND COALESCE(matched_by, '') <> 'reference'"
+)
+
 HAS_REFUND_DUE: Final = (
-    "log_index IN (SELECT log_index FROM payments WHERE due = 1 UNION ALL"
+    f"log_index IN ({_DUE_PAYMENTS} UNION ALL"  # noqa: S608
     " SELECT order_index FROM refunds WHERE status <> 'done' AND status = 'due')"
 )
 """The SQL condition that selects the orders for which staff owe a refund.
@@ -106,7 +112,7 @@ def sql_conditions(
         # scan.
         conditions.append("log_index IN (SELECT log_index FROM holds)")
     if criteria.refund:
-        conditions.append("log_index IN (SELECT log_index FROM payments WHERE due = 1)")
+        conditions.append(f"log_index IN ({_DUE_PAYMENTS})")
     if criteria.any_refund:
         conditions.append(HAS_REFUND_DUE)
     if criteria.owed_on_delivery:
