@@ -109,7 +109,8 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     :ivar any_shipping: Allows an exchange or an addition that its shipping method
         cannot carry, or whose ``shipping_price`` does not cover the rise in surcharges.
         An addition is judged together with its original and earlier additions, by the
-        original's method. ``quote_order`` does not check this.
+        original's method. Without a method, the one that the order gets is judged.
+        ``quote_order`` does not check this.
     """
 
     lines: Logged[

@@ -22,6 +22,7 @@ from cartnet.shop.orders import contact_arguments, contacts
 from cartnet.shop.orders.results import PlacedOrder, StaffEntry, as_placed
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.pricing.choices import choice_from
+from cartnet.shop.pricing.handlers import bind_price_lines
 from cartnet.shop.pricing.results import Choice, StaffChoice
 from cartnet.shop.refunds import moves
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -145,6 +146,9 @@ class StaffOrderHandlers:
         if not (parcel := await dispatcher.read_linearizable(context, find_parcel)):
             return
         try:
+            if parcel.method is None and not args.handed_over:
+                method = await self._find_default_method(context, command)
+                parcel = parcel._replace(method=method)
             refusal = await shipping.find_refusal(
                 self._inventory, args, parcel, context.deadline
             )
@@ -159,6 +163,17 @@ class StaffOrderHandlers:
         # An earlier attempt with this key may have begun the order meanwhile.
         if await dispatcher.read_linearizable(context, find_parcel):
             raise refusal
+
+    async def _find_default_method(
+        self, context: RequestContext[StaffOrderArgs], command: BeginStaffOrder
+    ) -> str | None:
+        args, terms = context.args, self._settings.config.terms
+        assert command.choice is not None, "every order of staff has a choice"
+        lines = [(line.item, line.quantity) for line in args.lines]
+        pricing = bind_price_lines(0, lines, command.choice, args.address, terms)
+        return await shipping.find_default_method(
+            self._inventory, pricing, context.deadline
+        )
 
     async def _finish_moves(self, context: RequestContext) -> object:
         dispatcher = self._dispatcher

@@ -7,9 +7,10 @@ about classes, and it does not know the other goods in an addition's parcel.
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.sender import send
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import find_additions
 from cartnet.shop.orders.responses import to_response
@@ -19,29 +20,33 @@ from cartnet.shop.swaps.shipping import find_method, get_items
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.call import BoundCall
+    from cartnet.shop.pricing.results import Quote
     from cartnet.shop.staff_orders.calls import StaffOrderArgs
+
+_DECLINING_CODES: Final = ("bad_request", "conflict", "not_found", "too_large")
 
 
 class Parcel(NamedTuple):
     """The parcel of an exchange or an addition. Units are counted by item.
 
-    :ivar method: The id of its shipping method.
+    :ivar method: The id of its shipping method, or None if pricing is to choose one.
     :ivar units: Its contents, including the new order's.
     :ivar paid_units: The units whose surcharges the buyer does not owe again.
     """
 
-    method: str
+    method: str | None
     units: Counter[str]
     paid_units: Counter[str]
 
 
-def find_parcel(tables: Tables, args: StaffOrderArgs) -> Parcel | None:
-    """Return a new order's parcel, or None if it has no chosen method to check."""
+def find_parcel(tables: Tables, args: StaffOrderArgs) -> Parcel:
+    """Return the parcel of a new exchange or addition."""
     method = args.shipping_method
     new = Counter({line.item: line.quantity for line in args.lines})
     if args.ships_with is None:
         returned = Counter({line.item: line.quantity for line in args.returned})
-        return None if method is None else Parcel(method, new, returned)
+        return Parcel(method, new, returned)
     original = orders.by_id(tables, args.ships_with)
     assert original is not None, "the caller has checked the original"
     rows = original, *find_additions(tables, original)
@@ -51,8 +56,20 @@ def find_parcel(tables: Tables, args: StaffOrderArgs) -> Parcel | None:
         earlier.update({line.item: units for line, units in each.unrefunded_units()})
     # As in the file for labels, the first order that has a method decides.
     methods = (each.shipping_method.id for each in partners if each.shipping_method)
-    method = next(methods, method)
-    return None if method is None else Parcel(method, earlier + new, earlier)
+    return Parcel(next(methods, method), earlier + new, earlier)
+
+
+async def find_default_method(
+    inventory: Client, pricing: BoundCall[Quote], deadline: float
+) -> str | None:
+    """Return the id of the method that pricing chooses for an order, if any."""
+    try:
+        quote = await send(inventory.call, pricing, resend=True, deadline=deadline)
+    except ApiError as error:
+        if error.code in _DECLINING_CODES:
+            return None  # The order itself is refused for the same reason.
+        raise
+    return quote.shipping_method
 
 
 async def find_refusal(
@@ -62,6 +79,8 @@ async def find_refusal(
 
     Today's methods and items count. A method or an item that is gone has no rules.
     """
+    if parcel.method is None:
+        return None
     if (method := await find_method(inventory, parcel.method, deadline)) is None:
         return None
     items = await get_items(

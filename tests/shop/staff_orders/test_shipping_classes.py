@@ -126,6 +126,34 @@ def test_an_even_exchange_keeps_an_unfit_method_only_if_staff_accept(
     assert (shipping_of(free), free["total"]) == (("parcel", 0), 0)
 
 
+def test_an_exchange_without_a_method_is_judged_by_the_one_it_gets(shop, original):
+    offer_sofa(shop, SURCHARGE)
+    arguments = quote_exchange(shop, original, SOFA)["arguments"]
+    del arguments["shipping_method"]
+
+    assert reason_of(enter, shop, arguments) == "surcharge_differs"
+    paid = enter(shop, arguments, shipping_price=1190, expected_total=1190)
+
+    assert shipping_of(paid) == ("parcel", 1190)
+
+
+def test_an_exchange_that_no_method_carries_gets_the_usual_refusal(shop, original):
+    offer_sofa(shop, NO_BULKY)
+    arguments = quote_exchange(shop, original, SOFA)["arguments"]
+    del arguments["shipping_method"]
+    shop.change_settings(shipping_methods=[PARCEL | NO_BULKY])
+
+    assert reason_of(enter, shop, arguments) == "not_shippable"
+
+
+def test_an_addition_to_an_order_without_a_method_is_judged_too(shop):
+    shop.staff("change_item", item="book", requires_shipping=False)
+    download = shop.pay(shop.buy(units={"book": 1}))
+    offer_sofa(shop, SURCHARGE)
+
+    assert reason_of(enter, shop, addition(download, SOFA)) == "surcharge_differs"
+
+
 def test_an_exchange_is_judged_by_its_own_method(shop, original):
     offer_sofa(shop, NO_BULKY)
     arguments = quote_exchange(shop, original, SOFA)["arguments"]
