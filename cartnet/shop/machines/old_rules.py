@@ -228,3 +228,6 @@ STAFF_PAYMENT_TIME: Final = Capability(versions.V15)
 
 RECORDED_REVOCATIONS: Final = Capability(versions.V15)
 """Revocations, changed logins and erasures are recorded for a later restore."""
+
+ORDER_OWNERS: Final = Capability(versions.V15)
+"""An order that staff enter can belong to an account, or to its original's owner."""

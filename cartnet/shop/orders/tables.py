@@ -223,6 +223,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar source: The ``Source`` from which its customer came, as JSON, or null.
     :ivar is_trial: 1 if it came through a trial link, or follows from a test order. It
         is then a test order, unless its payment has a ``livemode`` of 1.
+    :ivar is_assigned: 1 if its owner did not place it, but got it from staff, from its
+        original, or through ``keep_order``. A corrected email address can undo that.
     """
 
     log_index: int
@@ -266,6 +268,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     additions: Annotated[str | None, Since(versions.V14)] = None
     source: Annotated[str | None, Since(versions.V14)] = None
     is_trial: Annotated[int, Since(versions.V15)] = 0
+    is_assigned: Annotated[int, Since(versions.V15)] = 0
     lines: tuple[OrderLineRow, ...] = ()
 
     @property
