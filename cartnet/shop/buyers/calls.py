@@ -87,8 +87,8 @@ class Buyers(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar incomplete: True after an upgrade, until the older orders have been indexed.
     :ivar without_email: Up to ten customers whose orders match ``text`` and have no
         email address. One customer can appear on several pages.
-    :ivar accounts: On the first page, up to ten accounts that match ``text`` and are
-        not among its buyers.
+    :ivar accounts: On the first page, up to ten accounts that match ``text``. Those
+        whose whole username or email address matches come first.
     """
 
     buyers: tuple[BuyerSummary, ...]

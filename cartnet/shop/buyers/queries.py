@@ -115,6 +115,11 @@ class FoundAccount(msgspec.Struct, frozen=True):
     user: str
     email: str | None
 
+    def is_named_by(self, text: str) -> bool:
+        """Return whether a text is the account's whole username or email address."""
+        names = [contacts.fold_email(each) for each in (self.user, self.email or "")]
+        return contacts.fold_email(text) in names
+
 
 class FoundAccounts(msgspec.Struct, frozen=True):
     accounts: list[FoundAccount]
@@ -214,12 +219,15 @@ def match_accounts(tables: Tables, args: calls.MatchAccountsArgs) -> FoundAccoun
     """Search the next few accounts for a part of a username or an email address."""
     # The parentheses and ORDER BY 1 keep PostgreSQL's collation, and thus its index.
     following = "SELECT username, email FROM accounts WHERE (username) > ? ORDER BY 1"
-    cursor, pattern = tables.cursor, containing(contacts.fold_email(args.text.strip()))
+    cursor, text = tables.cursor, contacts.fold_email(args.text.strip())
+    pattern = containing(text)
     cursor.execute(
         f"SELECT username, email FROM ({following} LIMIT ?) AS slice"
         f" WHERE username NOT LIKE '{GUEST_PREFIX}%'"
-        " AND (username LIKE ? ESCAPE '~' OR email LIKE ? ESCAPE '~') LIMIT ?",
-        (args.after, _ACCOUNTS_PER_READ, pattern, pattern, OTHER_MATCHES_MAX),
+        " AND (username LIKE ? ESCAPE '~' OR email LIKE ? ESCAPE '~')"
+        " ORDER BY CASE WHEN ? IN (LOWER(username), LOWER(email)) THEN 0 ELSE 1 END,"
+        " username LIMIT ?",
+        (args.after, _ACCOUNTS_PER_READ, pattern, pattern, text, OTHER_MATCHES_MAX),
     )
     found = [
         FoundAccount(user, email or (user if is_address(user) else None))

@@ -59,15 +59,16 @@ class BuyerRoutes:
         clients = await self._routes.forwarder.shards.all(deadline)
         shards = [_Shard(client, deadline) for client in clients]
         incomplete = not all(await gather(shard.catch_up() for shard in shards))
-        if args.text is not None and "@" in args.text and before is None:
-            email = fold_email(args.text.strip())
+        text = (args.text or "").strip() if before is None else ""
+        accounts = await _find_accounts(shards, text) if text else ()
+        if "@" in text:
+            email = fold_email(text)
             if buyer := (await _read_buyers(shards, [email])).get(email):
-                return calls.Buyers((buyer.add_up(),), None, incomplete)
+                return calls.Buyers((buyer.add_up(),), None, incomplete, (), accounts)
         walk = _Walk(shards, args, before)
         await walk.step()
         while not walk.is_over and self._clock.seconds() <= half_time:
             await walk.step()
-        accounts = await walk.find_accounts() if before is None else ()
         cursor = str(walk.before) if walk.before else None
         return calls.Buyers(
             tuple(walk.buyers), cursor, incomplete, walk.without_email(), accounts
@@ -109,7 +110,8 @@ class _Shard:
     async def find_accounts(self, text: str) -> list[FoundAccount]:
         found: list[FoundAccount] = []
         after: str | None = ""
-        while after is not None and len(found) < OTHER_MATCHES_MAX:
+        # The account with this very address may follow any number of partial matches.
+        while after is not None and ("@" in text or len(found) < OTHER_MATCHES_MAX):
             part = await self.send(calls.MATCH_ACCOUNTS(text, after))
             found, after = found + part.accounts, part.next
         return found
@@ -201,15 +203,13 @@ class _Walk:
                 customers[normalise(name), mark].append(each)
         return tuple(map(combine, [*customers.values()][:OTHER_MATCHES_MAX]))
 
-    async def find_accounts(self) -> tuple[FoundAccount, ...]:
-        """Return the matching accounts that are not listed as buyers."""
-        if not (text := (self._text or "").strip()):
-            return ()
-        parts = await gather(shard.find_accounts(text) for shard in self._shards)
-        listed = {buyer.email for buyer in self.buyers}
-        found = sorted((each for part in parts for each in part), key=lambda a: a.user)
-        others = [each for each in found if fold_email(each.email or "") not in listed]
-        return tuple(others[:OTHER_MATCHES_MAX])
+
+async def _find_accounts(shards: list[_Shard], text: str) -> tuple[FoundAccount, ...]:
+    """Return the first few matching accounts, beginning with the exact matches."""
+    parts = await gather(shard.find_accounts(text) for shard in shards)
+    found = [each for part in parts for each in part]
+    found.sort(key=lambda each: (not each.is_named_by(text), each.user))
+    return tuple(found[:OTHER_MATCHES_MAX])
 
 
 async def _read_buyers(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.shop.buyers import queries
+from cartnet.shop.buyers import queries, routes
 from cartnet.shop.orders.search import slices
 from tests.shop.books.bookshop import ADDRESS
 from tests.shop.refusals import code_of
@@ -53,7 +53,7 @@ def test_one_callers_orders_are_combined(shop):
 
 
 @pytest.mark.parametrize("per_read", [1, 100])
-def test_accounts_are_found_unless_they_are_listed(shop, monkeypatch, per_read):
+def test_accounts_are_found_even_if_they_have_ordered(shop, monkeypatch, per_read):
     def accounts(text):
         found = shop.staff("find_buyers", text=text).get("accounts", [])
         return {each["user"]: each["email"] for each in found}
@@ -68,7 +68,13 @@ def test_accounts_are_found_unless_they_are_listed(shop, monkeypatch, per_read):
     assert accounts("example") == both
     assert accounts("~") == accounts("%") == accounts(" ") == {}
     ring(shop, email="k@example.com")
-    assert list(accounts("example")) == ["zed@example.com"]
+    assert accounts("example") == both
+    assert accounts("k@example.com") == {"kim": "K@Example.com"}
+
+    monkeypatch.setattr(routes, "OTHER_MATCHES_MAX", 1)
+    monkeypatch.setattr(queries, "OTHER_MATCHES_MAX", 1)
+    shop.ask("create_account", username="al", password="p" * 12, email="ak@example.com")
+    assert list(accounts("k@example.com")) == ["kim"]
 
 
 def test_one_order_is_exported_and_erased(shop):
