@@ -226,7 +226,7 @@ def price_order(
         ``paid`` and ``staff_discount``. Each may be absent.
     :param code: a discount code that has neither expired nor run out.
     :param has_home_rates: false before format version 15, which added the rules of the
-        EU's VAT area.
+        EU's VAT area, and let a rate of 0 override an item's own.
     """
     code = choice.get("staff_discount", code or {})
     values = [item["price"] * quantity for item, quantity in lines]
@@ -242,6 +242,7 @@ def price_order(
     if reasons := reasons | _missing_for_tax(settings, table, place):
         return reasons
     local = _LocalTax(settings, table, place)
+    local.keeps_zero = has_home_rates and not method.get("pickup")
     is_eu_shop = has_home_rates and settings["tax_rates"] and _is_in_vat_area(settings)
     if is_eu_shop and not method.get("pickup"):
         local = _eu_tax(settings, table, place, bool(_shipped(lines)))
@@ -417,7 +418,7 @@ class _LocalTax:
     """The tax rates of one place.
 
     :ivar name: the place's name in the tax table, if the table applies.
-    :ivar keeps_zero: whether a rate of 0 overrides an item's own rate.
+    :ivar keeps_zero: whether a rate of 0 can override an item's own rate.
     """
 
     def __init__(self, settings: Json, table: Sequence[TableRate], place: Json) -> None:
@@ -432,6 +433,7 @@ class _LocalTax:
         )
         self._settings = settings
         self._rates = regional or national
+        self._row = country, region if regional else None
         self.has_rates, self.keeps_zero = bool(self._rates), False
         self._rows = _look_up(table, place) if self._rates else {}
         self._rates |= {name: row.rate for name, row in self._rows.items()}
@@ -443,10 +445,22 @@ class _LocalTax:
     def item_rate(self, item: Json) -> Rate:
         if not self._settings["tax_rates"]:
             return to_rate(item.get("tax") or self._settings["tax"])
-        rate = self._rates.get(item.get("tax_class")) or self._rates.get("standard")
-        if self.keeps_zero and to_rate(rate) == 0:
+        rate = self._class_rate(item)
+        if self.keeps_zero and to_rate(rate) == 0 and not self._is_home_zero(item):
             return Fraction(0)
         return to_rate(rate and (item.get("tax") or rate))
+
+    def _class_rate(self, item: Json) -> str | None:
+        return self._rates.get(item.get("tax_class")) or self._rates.get("standard")
+
+    def _is_home_zero(self, item: Json) -> bool:
+        """Return whether an item's rate of 0 here may be the shop's rate at home."""
+        own, country = _own_place(self._settings), self._row[0]
+        home = _LocalTax(self._settings, (), own)
+        if own["country"] != country:
+            return False
+        is_same = home._row == self._row or not own.get("region")
+        return is_same and not to_rate(home._class_rate(item))
 
     def shipping_rate(self, item: Json) -> Rate:
         """Return the rate of an item's share of the shipping."""
@@ -479,6 +493,7 @@ def _eu_tax(
 ) -> _LocalTax:
     """Return the tax of a place, for a shop in the EU's VAT area."""
     local = _LocalTax(settings, table, place)
+    local.keeps_zero = True
     if territory := _territory(place):
         key = place["country"], place.get("region") or ""
         saved = settings["tax_rates"]
@@ -492,12 +507,12 @@ def _eu_tax(
     if not _is_in_vat_area(place):
         return local
     if local.has_rates:
-        local.keeps_zero = place["country"] != settings["country"]
         return local
     if place["country"] == "GB" and not has_goods:
         return local
     france = _LocalTax(settings, table, {"country": "FR"})
     if place["country"] == "MC" and france.has_rates:
+        france.keeps_zero = settings["country"] != "FR"
         return france
     home = _LocalTax(settings, table, settings)
     if place["country"] == "GB" and home.has_rates:

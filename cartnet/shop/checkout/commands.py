@@ -205,8 +205,8 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar place: The tax table's rates for the address, if the shop has a table. The
         leader looks them up, so that the customer's postcode stays out of the log.
     :ivar code_use: Stands for the email address, if the code works once per customer.
-    :ivar vat_place: Whether the address is in the EU's VAT area, if any part of its
-        country is. Without it, a place that has no tax rates is not taxed.
+    :ivar vat_place: Whether the address is in the EU's VAT area. Without it, a place
+        that has no tax rates is not taxed, and an item's own rate overrides a 0.
     """
 
     # On PostgreSQL, this runs inside another command, which holds the locks.

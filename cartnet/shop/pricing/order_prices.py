@@ -333,7 +333,9 @@ def _price(
     selected = None
     if discount is not None and (selection := discount.selection) != EVERYTHING:
         selected = [sale_prices.is_selected(item, selection) for item, _ in lines]
-    fallback = vat_place and find_fallback(settings, choice.country, choice.region)
+    fallback = None
+    if vat_place is not None and vat_place.is_inside:
+        fallback = find_fallback(settings, choice.country, choice.region)
     prices = quote(
         lines,
         settings,

@@ -109,7 +109,8 @@ def quote(
     :param place: The tax table's rates for the customer's address.
     :param home: The tax table's rates for the shop's own address, for a pickup.
     :param vat_place: The position of the customer's address in the EU's VAT area. It is
-        None before format version 15, when only a place's own rates apply.
+        None before format version 15, when only a place's own rates apply, and an
+        item's own rate overrides even a rate of 0.
     :param fallback: The tax table's rates for the address of ``find_fallback``.
     """
     amounts = [item.price * quantity for item, quantity in lines]
@@ -134,6 +135,8 @@ def quote(
         rates, missing = LocalRates(settings, *home_of(settings), home), None
     else:
         rates, missing = _customer_rates(settings, choice, place)
+        if vat_place is not None:
+            rates.keep_zero_rates()
         if vat_place is not None and follows_vat_area(settings):
             rates = _by_vat_rules(
                 rates, settings, vat_place, fallback, has_goods=bool(shipped)
@@ -244,11 +247,12 @@ def _by_vat_rules(
         return rates
     if not place.is_inside:
         return own
-    own.keeps_zero_rates = own.country != settings.country
     fallback = find_fallback(settings, own.country, own.region)
     if fallback is None or (place.territory == NORTHERN_IRELAND and not has_goods):
         return own
     rates = LocalRates(settings, fallback.country, fallback.region, table_rates)
+    if fallback.country != settings.country:
+        rates.keep_zero_rates()
     rates = rates.for_place(own.country, own.region)
     rates.tax_place = place.territory or rates.tax_place
     return rates

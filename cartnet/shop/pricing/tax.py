@@ -36,7 +36,6 @@ class LocalRates:
     :ivar is_listed: Whether the setting ``tax_rates`` has rates for the place itself.
     :ivar tax_place: The place's name in the tax table, if the table applies, or the
         name of a territory whose postcode has decided about the tax.
-    :ivar keeps_zero_rates: Whether a class's rate of 0 overrides an item's own rate.
     """
 
     def __init__(
@@ -55,13 +54,36 @@ class LocalRates:
             self._by_class = {STANDARD_CLASS: settings.tax}
         self.is_listed = bool(settings.tax_rates and self._by_class)
         self.tax_place: str | None = None
-        self.keeps_zero_rates = False
+        self._home: LocalRates | None = None
+        self._is_away_from_home = False
         self._taxes_shipping: dict[str | None, bool] = {}
         if place is not None and self.is_listed:
             self.tax_place = place.name
             for found in place.rates:
                 self._by_class[found.tax_class] = found.rate
                 self._taxes_shipping[found.tax_class] = found.taxes_shipping
+
+    def keep_zero_rates(self) -> None:
+        """Let this place's rates of 0 override the items' own rates.
+
+        A 0 that is the shop's rate at home does not. Such a shop taxes only the items
+        that have a rate.
+        """
+        if not self.is_listed:
+            return
+        self._home = home = LocalRates(self._settings, *home_of(self._settings))
+        saved = {(each.country, each.region) for each in self._settings.tax_rates}
+        places = {(self.country, self.region), (home.country, home.region)}
+        is_other_region = home.region not in (None, self.region) and places & saved
+        self._is_away_from_home = bool(self.country != home.country or is_other_region)
+
+    def _is_exempt(self, tax_class: str | None) -> bool:
+        if self._home is None or self._of_class(tax_class) != "0":
+            return False
+        return self._is_away_from_home or self._home._of_class(tax_class) not in (
+            None,
+            "0",
+        )
 
     def for_place(self, country: str | None, region: str | None) -> LocalRates:
         """Return a copy of these rates for a place that has none of its own."""
@@ -79,9 +101,10 @@ class LocalRates:
         """Return an item's tax rate in this place.
 
         An item's own rate overrides the rate of its tax class. But if the shop has tax
-        rates only for other places, the item is not taxed here at all.
+        rates only for other places, the item is not taxed here at all. See also
+        :meth:`keep_zero_rates`.
         """
-        if self.keeps_zero_rates and self._of_class(tax_class) == "0":
+        if self._is_exempt(tax_class):
             return "0"
         if own_rate is not None and (self._by_class or not self._settings.tax_rates):
             return normalise_percent(own_rate)

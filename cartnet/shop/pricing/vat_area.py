@@ -57,11 +57,11 @@ class VatPlace(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def locate(country: str | None, postcode: str | None) -> VatPlace | None:
-    """Return an address's position, or None if no part of its country is in the area.
+    """Return an address's position, or None if its country is not known.
 
     Without a postcode, the address is taken to be in the main part of its country.
     """
-    if country is None or not (country in VAT_COUNTRIES or country in TERRITORIES):
+    if country is None:
         return None
     # The shop's own postcode is free text, such as "E-35001" or "630 86".
     ignored = "[^A-Za-z0-9]" if country == "GB" else "[^0-9]"

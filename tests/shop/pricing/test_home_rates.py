@@ -20,6 +20,9 @@ ON_HELIGOLAND = {"street": "Weg 1", "postcode": "27498", "city": "Helgoland"}
 ON_HELIGOLAND["address"] = "Weg 1\n27498 Helgoland"
 UNITS = {"mug": 1, "book": 1}
 HELIGOLAND = {**ADDRESS, "postcode": "27498"}
+ZURICH = {**ADDRESS, "country": "CH", "postcode": "8001"}
+BUFFALO = {**ADDRESS, "country": "US", "region": "NY", "postcode": "14201"}
+PORTLAND = {**BUFFALO, "region": "OR", "postcode": "97201"}
 SPAIN = {"country": "ES", "rate": "21"}
 
 
@@ -120,6 +123,59 @@ def test_0_percent_for_another_country_overrides_a_products_own_rate(shop):
         ["0"],
         ["16", "7"],
     )
+
+
+def saved(**rates):
+    """Return the setting ``tax_rates`` for arguments such as ``US_NY="4"``."""
+    return [
+        dict(zip(("country", "region"), place.split("_"), strict=False), rate=rate)
+        for place, rate in rates.items()
+    ]
+
+
+@pytest.mark.parametrize(
+    ("home", "tax_rates", "address", "expected"),
+    [
+        (ADDRESS, saved(DE="19", CH="0"), ZURICH, "0"),
+        (ADDRESS, saved(DE="19", GB="0"), LONDON, "0"),
+        (ADDRESS, saved(DE="19", FR="0"), MONACO, "0"),
+        (ADDRESS, saved(DE="19", CH="8.1"), ZURICH, "7"),
+        (ZURICH, saved(CH="8.1", FR="0"), PARIS, "0"),
+        (BUFFALO, saved(US_NY="4", US_OR="0"), PORTLAND, "0"),
+        (BUFFALO, saved(US_NY="4", US="0"), PORTLAND, "0"),
+        (BUFFALO, saved(US_NY="0", US_OR="0"), PORTLAND, "0"),
+        # A shop whose own rate is 0 taxes only the products that have a rate.
+        (ADDRESS, saved(DE="0"), ADDRESS, "7"),
+        (ADDRESS, saved(DE="0"), PARIS, "7"),
+        (ZURICH, saved(CH="0"), ZURICH, "7"),
+        (BUFFALO, saved(US="0"), PORTLAND, "7"),
+        (BUFFALO, saved(US_NY="0", US_OR="4"), BUFFALO, "7"),
+    ],
+)
+def test_only_another_places_0_percent_overrides_a_products_own_rate(
+    shop, home, tax_rates, address, expected
+):
+    parts = {name: home.get(name) for name in ("country", "region")}
+    shop.change_settings(tax_rates=tax_rates, **parts)
+    for item in UNITS:
+        shop.staff("change_item", item=item, tax="7")
+    assert rates(sell(shop, address)) == [expected]
+
+
+def test_the_tax_tables_0_percent_overrides_a_products_own_rate(shop):
+    shop.change_settings(tax_rates=saved(CH="8.1"), country="CH")
+    row = {"country": "CH", "postcodes": ["8001"], "rate": "0"}
+    shop.staff("stage_tax_rates", batch="a", rates=[row])
+    shop.staff("switch_tax_table", batch="a", rows=1)
+    shop.staff("change_item", item="book", tax="2.6")
+    assert rates(sell(shop, ZURICH, [TableRate("CH", None, "8001", "0")])) == ["0"]
+
+
+@pytest.mark.parametrize("shop", [versions.V14], indirect=True)
+def test_a_products_own_rate_comes_first_until_the_upgrade_ends(shop):
+    shop.change_settings(tax_rates=saved(DE="19", CH="0"))
+    shop.staff("change_item", item="book", tax="7")
+    assert rates(sell(shop, ZURICH)) == ["7", "0"]
 
 
 @pytest.mark.parametrize(

@@ -110,8 +110,9 @@ overlong name, description, category or option is shortened.
     the sizes, or the file is cartnet's export.
 :column tax_class: The class that selects the tax rate, such as ``standard``.
 :column tax: The item's own tax rate as a percentage, which overrides ``tax_class``
-    in every country. Under any other title, such as ``VAT``, a rate of the shop's own
-    country selects its tax class instead, unless it is 0 or the item has it already.
+    in every taxed place. Under any other title, such as ``VAT``, a rate of the shop's
+    own country selects its tax class instead, unless it is 0 or the item has it
+    already.
 :column weight_grams: The weight of one unit.
 :column shipping_class: The class that shipping methods can name, such as ``Bulky``.
     WooCommerce's ``Shipping class`` is read too, and a variation without one takes its
