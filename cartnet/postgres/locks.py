@@ -122,6 +122,13 @@ FROM sessions s LEFT JOIN carts c ON c.username = s.username
 WHERE s.session = ? ORDER BY l.added_index
 """
 _BY_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
+_LOCK_LINKED_ORDERS = """
+WITH RECURSIVE linked (log_index) AS (
+  SELECT ?::bigint
+  UNION SELECT o.log_index FROM orders o JOIN linked l ON o.copied_from = l.log_index)
+SELECT FROM orders WHERE log_index = ANY(ARRAY(SELECT log_index FROM linked))
+ORDER BY log_index FOR UPDATE
+"""
 
 
 def lock(tables: TransactionObjects, command: Command) -> None:
@@ -156,12 +163,19 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
         case Lock.ORDER:
             # No row protects the idempotency keys of staff. If two commands with the
             # same key race, one fails on the unique index.
-            index = parse_log_index(command.order)
-            _lock_account(cursor, _BY_ORDER, index)
-            # Lock the order too, because its account may have been deleted.
+            _lock_order(cursor, command.order)
+        case Lock.FUTURE_OWNER:
+            if command.user is not None:
+                _lock_account(cursor, "username = ?", command.user)
+            elif command.entry.copied_from is not None:
+                _lock_order(cursor, command.entry.copied_from)
+        case Lock.NAMED_ORDERS:
             cursor.execute(
-                "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
+                "SELECT FROM orders WHERE username = ? ORDER BY log_index FOR UPDATE",
+                (command.username,),
             )
+        case Lock.LINKED_ORDERS:
+            cursor.execute(_LOCK_LINKED_ORDERS, (parse_log_index(command.order),))
         case Lock.UNPAID_ORDERS:
             cursor.execute(
                 "SELECT FROM orders WHERE log_index IN (SELECT log_index FROM holds)"
@@ -419,6 +433,15 @@ def _queue_order(tables: TransactionObjects, order: str) -> list[Callable[[], ob
         lambda: disputes.cache(tables, index, [DisputeRow(*row) for row in claims()]),
         lambda: documents.cache(tables, index, [DocumentRow(*row) for row in stored()]),
     ]
+
+
+def _lock_order(cursor: Cursor, order: str) -> None:
+    index = parse_log_index(order)
+    _lock_account(cursor, _BY_ORDER, index)
+    # Lock the order too, because its account may have been deleted.
+    cursor.execute(
+        "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
+    )
 
 
 def _lock_account(cursor: Cursor, condition: str, value: str | int | None) -> None:

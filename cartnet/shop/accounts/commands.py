@@ -143,7 +143,7 @@ class RemoveLoginChanges(Command, frozen=True, tag="remove_login_changes"):
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Delete an account and anonymise its orders, one batch of orders per command."""
 
-    locks = (Lock.NAMED_ACCOUNT,)
+    locks = (Lock.NAMED_ACCOUNT, Lock.NAMED_ORDERS)
 
     username: str
 

@@ -28,8 +28,8 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
         used or changed. The account's staff rights are then withheld.
     :ivar is_checked: 1 once a login has set ``common_password``. It is set only in
         groups that may have sessions from before that column.
-    :ivar other_shards: The ids of the other shards that may have orders of the account,
-        separated by spaces, or null.
+    :ivar other_shards: The names of the other shards that may have orders of the
+        account, separated by spaces, or null.
     """
 
     username: str

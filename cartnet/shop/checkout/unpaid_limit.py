@@ -22,10 +22,14 @@ _WITHOUT_PAYMENT: Final = (
 
 
 def check(tables: Tables, cart: CartRow, limit: int) -> CommandRejected | None:
-    """Reject a cart whose checkout would give its customer too many unpaid units."""
+    """Reject a cart whose checkout would give its customer too many unpaid units.
+
+    Orders that staff have entered do not count.
+    """
     units = Counter({line.item: line.quantity for line in cart.lines})
     for order in tables.select(OrderRow, _WITHOUT_PAYMENT, cart.username):
-        if order.status == "unpaid" or _pays_on_delivery(order):
+        is_unpaid = order.status == "unpaid" or _pays_on_delivery(order)
+        if is_unpaid and order.staff_entry is None:
             for line in order.lines:
                 if line.item in units:
                     units[line.item] += line.quantity

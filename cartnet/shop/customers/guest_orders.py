@@ -8,10 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from msgspec.structs import replace
-
-from cartnet.shop.orders import events
-from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+from cartnet.shop.orders.owners import transfer
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.rules import session_user
 from cartnet.shop.sessions.users import is_guest
 
@@ -38,18 +36,3 @@ def adopt(tables: Tables, now: int, guest_session: str, username: str) -> None:
     newest = "username = ? AND placed_at IS NOT NULL ORDER BY log_index DESC LIMIT ?"
     for order in tables.select(OrderRow, newest, guest, ORDERS_MAX):
         transfer(tables, order, username)
-
-
-def transfer(tables: Tables, order: OrderRow, username: str) -> None:
-    """Transfer an order to another user.
-
-    The order's events that name the former user as their author now name the new one.
-    """
-    # Drop the order's idempotency key. Keys are per user, so the new owner may use the
-    # same key for another call.
-    tables.put(replace(order, username=username, key=None))
-    if order.changes == 0:
-        return
-    for event in tables.select(OrderEventRow, events.BY_ORDER, order.log_index):
-        if event.by == order.username:
-            tables.put(replace(event, by=username))

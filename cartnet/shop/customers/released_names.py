@@ -21,6 +21,7 @@ from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers.tables import EpochRow, ReleasedNameRow
 from cartnet.shop.machines import old_rules
+from cartnet.shop.orders.owners import transfer
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
@@ -86,7 +87,7 @@ def hand_over(tables: Tables, username: str, guest: str) -> bool:
     oldest = "username = ? ORDER BY log_index LIMIT ?"
     orders = tables.select(OrderRow, oldest, username, guest_orders.ORDERS_MAX + 1)
     for order in orders[: guest_orders.ORDERS_MAX]:
-        guest_orders.transfer(tables, order, guest)
+        transfer(tables, order, guest)
     if len(orders) > guest_orders.ORDERS_MAX:
         return False
     # A pending order is the user's newest, so it has moved with this last batch. Move

@@ -50,6 +50,19 @@ class Lock(IntEnum):
     ORDER = auto()
     """Lock the customer's account, and then the order in the command's ``order``."""
 
+    FUTURE_OWNER = auto()
+    """Lock the account in the command's ``user``, or else the original of its copy."""
+
+    NAMED_ORDERS = auto()
+    """Lock all orders of the command's ``username``.
+
+    The lock on the account is not enough to change them. Some guests have no account,
+    and a command that waited while its order was transferred holds the former owner's.
+    """
+
+    LINKED_ORDERS = auto()
+    """Lock the additions, exchanges and successors of ``order``, and theirs in turn."""
+
     UNPAID_ORDERS = auto()
     """Lock all of a shard's unpaid orders, but not their customers' accounts."""
 

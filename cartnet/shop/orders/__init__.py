@@ -9,6 +9,7 @@ Read in this order::
     rules.py              creates and reads orders in the state machine
     responses.py          builds the API's view of an order from its rows
     copies.py             finds the orders that staff have copied from an order
+    owners.py             decides who owns an order, and transfers it
     exchanges.py          finds the exchanges whose two orders no longer agree
     holds/                derives the reasons not to ship an order
     fulfilment.py         payment, shipping, cancellation and refund

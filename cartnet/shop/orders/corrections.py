@@ -21,7 +21,7 @@ from cartnet.shop.carts.texts import (
     exceeds_limit,
 )
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.orders import contacts, events
+from cartnet.shop.orders import contacts, events, owners
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
 from cartnet.shop.orders.results import NOTED
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -80,7 +80,7 @@ def correct(
 ) -> CommandRejected | None:
     """Replace an order's contact and texts, and remove its source if that is asked for.
 
-    The order gets a new link if the email address is new.
+    The order gets a new link if the email address is new, and may leave its account.
     """
     if order.username == GUEST_PREFIX:
         return ANONYMISED
@@ -105,7 +105,7 @@ def correct(
     events.record(
         tables,
         now,
-        corrected,
+        owners.release_if_mistaken(tables, order, corrected),
         kind,
         command.by,
         unmailed=is_objection,

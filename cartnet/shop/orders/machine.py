@@ -70,6 +70,12 @@ _KeyedStaffCommand = (
 OrderCommand = CancelOrder | ConfirmPayment | MovePayment | _KeyedStaffCommand
 """The commands by which staff or the customer change an existing order."""
 
+_ENTERED_BY_STAFF: Final = CommandRejected(
+    "conflict",
+    "The shop entered this order for you. Contact the shop to change or cancel it.",
+    {"reason": "staff_entry"},
+)
+
 
 def _apply_order_command(
     tables: Tables, index: int, now: int, command: OrderCommand
@@ -83,6 +89,8 @@ def _apply_order_command(
         return fulfilment.UNKNOWN
     result: CommandResult
     match command:
+        case CancelOrder(by=None) if order.staff_entry is not None:
+            return _ENTERED_BY_STAFF
         case CancelOrder(to_cart=True, by=None):
             result = move_to_cart(tables, index, now, order, command)
         case CancelOrder():

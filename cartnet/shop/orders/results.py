@@ -18,6 +18,7 @@ from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.documents.results import DocumentSummary
 from cartnet.shop.pricing.results import ShippingOption, Tax
 from cartnet.shop.refunds.results import Dispute, Refund
+from cartnet.shop.sessions.users import AccountIdentity
 from cartnet.shop.settings.entries import PaymentMethod
 from cartnet.shop.settings.model import Seller
 from cartnet.shop.visits.sources import Source
@@ -218,6 +219,7 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar returned: The units of that order for which it is an exchange.
     :ivar ships_with: Whether it is an addition, to be shipped with that order.
     :ivar restock_returned: Whether placing it restocked the ``returned`` units.
+    :ivar account: The account that is to own it, only while the order is pending.
     """
 
     by: str
@@ -232,6 +234,7 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     returned: Annotated[tuple[RequestedLine, ...], Since(versions.V11)] = ()
     ships_with: Annotated[bool, Since(versions.V14)] = False
     restock_returned: Annotated[bool, Since(versions.V14)] = False
+    account: Annotated[AccountIdentity | None, Since(versions.V15)] = None
 
 
 class ExchangeProblem(msgspec.Struct, frozen=True):

@@ -21,7 +21,7 @@ from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.machines import old_rules
-from cartnet.shop.orders import contacts
+from cartnet.shop.orders import contacts, owners
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.copies import with_added_to, with_exchanges, with_successor
 from cartnet.shop.orders.responses import decode_entry
@@ -353,8 +353,8 @@ def place(
         ):
             payment_seconds = max(payment_seconds, _STAFF_PAYMENT_SECONDS)
         order = replace(
-            order,
-            staff_entry=_encode_optional(replace(entry, reference=None)),
+            owners.assign(tables, order, entry),
+            staff_entry=_encode_optional(replace(entry, reference=None, account=None)),
             delivery="shipped" if entry.handed_over else None,
         )
     holders = [PREORDER_HOLDER + ln.item for ln in allocated.lines if ln.preorder_date]

@@ -6,6 +6,7 @@ from typing import Annotated, Final, Literal
 
 from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressField, check_email
 from cartnet.shop.api.annotations import Logged, Omittable, Trusted
@@ -111,6 +112,10 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         An addition is judged together with its original and earlier additions, by the
         original's method. Without a method, the one that the order gets is judged.
         ``quote_order`` does not check this.
+    :ivar user: The account that gets the order, which needs the right ``customers``.
+        If that account's shard is down, the call is ``unavailable`` with the reason
+        ``account_unavailable``. The argument excludes ``replaces``, ``returned`` and
+        ``ships_with``, because those orders belong to their original's owner.
     """
 
     lines: Logged[
@@ -133,6 +138,7 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     restock_returned: Flag = False
     ships_with: Logged[OrderId] | None = None
     any_shipping: Annotated[Flag | None, Omittable(versions.V15)] = None
+    user: Annotated[Logged[SingleLine] | None, Since(versions.V15)] = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
@@ -189,7 +195,9 @@ CREATE_ORDER: Final = Call(
     "staff",
     "Enter an order for a buyer. It needs an idempotency key. For 24 hours, your"
     " retry returns the same outcome, or `conflict` if the arguments differ or the"
-    " order's shard was declared lost. The order always belongs to a new guest."
+    " order's shard was declared lost. Without `user`, the order belongs to a new"
+    " guest. But an addition, an exchange, a successor, or a copy with its original's"
+    " email address and shard, belongs to the original's owner."
     " The setting `guests` and the limits on unpaid orders do"
     " not apply. An unpaid order gets a day to be paid. A line's `price`, a discount"
     " without a code, `shipping_price` and `paid`"

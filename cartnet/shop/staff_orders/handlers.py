@@ -221,4 +221,5 @@ class StaffOrderHandlers:
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),
             texts=args.stored_texts,
+            user=args.user,
         )

@@ -14,6 +14,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.checkout.commands import BeginCheckout, RequestedLine
 from cartnet.shop.checkout.machine import stored_result
@@ -28,6 +29,7 @@ from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.pricing.results import ReturnedUnits, StaffDiscount
 from cartnet.shop.refunds import moves
+from cartnet.shop.sessions.users import AccountIdentity
 from cartnet.shop.staff_orders import additions, follow_ups
 
 
@@ -38,11 +40,12 @@ class BeginStaffOrder(
 
     :ivar arguments: A hash of the call's arguments. Only this is stored with the key.
     :ivar texts: The lines' personal texts as JSON, by item.
+    :ivar user: The account that is to own the order once it is placed.
     """
 
     call = "create_order"
     # If two commands insert the same key, one retries and finds it.
-    locks: ClassVar[tuple[Lock, ...]] = ()
+    locks: ClassVar[tuple[Lock, ...]] = (Lock.FUTURE_OWNER,)
 
     username: str
     lines: tuple[RequestedLine, ...]
@@ -51,6 +54,7 @@ class BeginStaffOrder(
     texts: Annotated[dict[str, str | None], Since(versions.V11)] = msgspec.field(
         default_factory=dict
     )
+    user: Annotated[str | None, Since(versions.V15)] = None
 
     @override
     def key_arguments(self) -> list[str]:
@@ -94,6 +98,11 @@ def _begin(
         return stored
     if (group_id := group.group_id(tables)) is None:
         return group.NOT_BOOTSTRAPPED
+    if command.user is not None:
+        if (account := accounts.find(tables, command.user)) is None:
+            return accounts.UNKNOWN_ACCOUNT
+        owner = AccountIdentity(account.username, account.created_at)
+        command = replace(command, entry=replace(command.entry, account=owner))
     original = _find_original(tables, command.entry)
     is_follow_up = isinstance(command, BeginFollowUp)
     if rejection := _check_original(tables, original, command):

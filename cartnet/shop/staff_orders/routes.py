@@ -9,6 +9,9 @@ from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import ASSIGN_GUEST
+from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
+from cartnet.shop.accounts.shard_locator import ShardLocator
+from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.carts.texts import TOO_MUCH_TEXT, exceeds_limit
 from cartnet.shop.catalogue.calls import GET_ITEMS
@@ -51,6 +54,8 @@ class StaffOrderRoutes:
     ) -> None:
         self._routes = routes
         self._ids = ids
+        forwarder = routes.forwarder
+        self._locator = ShardLocator(forwarder.balancers, forwarder.shards)
         self._currency = currency
         self._clock = clock
         self._settings = settings
@@ -66,13 +71,42 @@ class StaffOrderRoutes:
         if context.args.paid and context.args.expected_total is None:
             _refuse("expected_total", "is missing: send the amount that was paid")
         guest = guest_name(forwarder.identify(context.request, by), context.request.key)
-        preferred = await self._shard_of_original(context.args, deadline)
+        args = replace(context.args, any_shipping=bool(context.args.any_shipping))
+        preferred: str | None
+        if args.user is None:
+            preferred = await self._shard_of_original(args, deadline)
+        else:
+            user, preferred = await self._locate_account(args.user, deadline)
+            args = replace(args, user=user)
         call = ASSIGN_GUEST(guest=guest, preferred_shard=preferred)
         directory = forwarder.balancers
         home = await send(directory.call, call, resend=True, deadline=deadline)
         shard = await forwarder.shards.assigned(home.shard, deadline)
-        args = replace(context.args, any_shipping=bool(context.args.any_shipping))
         return await forwarder.forward_as_staff(replace(context, args=args), shard, by)
+
+    async def _locate_account(self, user: str, deadline: float) -> tuple[str, str]:
+        """Return a username's canonical form, and the name of its shard.
+
+        A silent shard is refused before the order's guest is assigned to it for good.
+        The same idempotency key can then still enter the order without the account.
+        """
+        try:
+            username = canonical_username(user)
+        except ValueError:
+            raise UNKNOWN_ACCOUNT.to_error() from None
+        name = await self._locator.locate(username, deadline)
+        if name is None:
+            UNKNOWN_ACCOUNT.raise_()
+        forwarder = self._routes.forwarder
+        await forwarder.shards.assigned(name, deadline)
+        if forwarder.probe and not await forwarder.probe.responds(name, deadline):
+            raise ApiError(
+                "unavailable",
+                "The shard of this account is not responding. Try again later, or enter"
+                " the order without the account.",
+                {"reason": "account_unavailable"},
+            )
+        return username, name
 
     async def _shard_of_original(
         self, args: StaffOrderArgs, deadline: float
@@ -156,6 +190,11 @@ class StaffOrderRoutes:
                 "Changing a price, giving a discount or recording a payment needs the"
                 " right `payments`.",
             )
+        if args.user is not None and "customers" not in staff.rights:
+            raise ApiError(
+                "forbidden",
+                "Entering an order for an account needs the right `customers`.",
+            )
         _refuse_repeats(args)
         _refuse_contradictions(args)
         _refuse_bad_link(args)
@@ -187,6 +226,8 @@ def _refuse_bad_link(args: StaffOrderArgs) -> None:
     """Check the arguments that tie the new order to its original."""
     if (args.is_follow_up or args.ships_with) and args.copied_from is None:
         _refuse("copied_from", "is missing: send the id of the original order")
+    if (args.is_follow_up or args.ships_with) and args.user is not None:
+        _refuse("user", "is decided by the original order: omit it")
     if args.replaces and args.returned:
         _refuse("returned", "is for an exchange: omit it, or omit replaces")
     if args.restock_returned and not args.returned:

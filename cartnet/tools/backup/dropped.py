@@ -89,10 +89,12 @@ class _Identity(NamedTuple):
         return cls(order.access_key, order.placed_at, order.username)
 
     def matches(self, order: OrderRow) -> bool:
-        """Allow for a correction's new key, a guest's sign-up, and an erasure."""
+        """Allow for a correction's new key, a new owner, and an erasure."""
         if self.access_key is None or order.access_key is None:
             return self.placed_at == order.placed_at
-        is_same_checkout = self[1:] == (order.placed_at, order.username)
+        # A transfer drops the order's idempotency key.
+        may_be_same_user = self.username == order.username or order.key is None
+        is_same_checkout = may_be_same_user and self.placed_at == order.placed_at
         return is_same_checkout or self.access_key == order.access_key
 
 

@@ -219,16 +219,13 @@ def test_swap_keeps_the_orders_together(shop, original, swaps_original):
     assert partners(shop, addition) == [original["number"]]
 
 
-def test_addition_is_erased_as_a_guests_order_and_not_with_the_account(shop, original):
+def test_addition_is_erased_with_the_account(shop, original):
     addition = shop.pay(add_to(shop, original))
     for order in original, addition:
         mark(shop, order, "shipped")
 
     shop.ask("delete_account", shop.ada, password="correct horse")
-    assert ["address" in reread(shop, e) for e in (original, addition)] == [False, True]
-
-    shop.staff("erase_guest", email=addition["contact"]["email"])
-    assert "address" not in reread(shop, addition)
+    assert not any("address" in reread(shop, each) for each in (original, addition))
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,116 @@
+"""Decides who owns an order that its owner did not place, and transfers orders.
+
+An email address alone never gives an account an order, because nobody has verified it.
+
+An order cannot change shards. On any shard but its own, an account therefore owns
+orders under its *alias*, a guest name that no other account can ever have.
+"""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.replication.objects import group
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.machines import old_rules
+from cartnet.shop.orders import contacts, events
+from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.results import StaffEntry
+
+_ALIAS_PREFIX: Final = GUEST_PREFIX * 2
+
+
+def alias_of(account: AccountRow) -> str:
+    """Return the guest name under which an account owns orders on other shards."""
+    identity = account.username, account.created_at, account.creation_key
+    return _ALIAS_PREFIX + _digest(identity)
+
+
+def has_account(order: OrderRow) -> bool:
+    """Return whether an order belongs to an account, on this shard or on another."""
+    return not is_guest(order.username) or order.username.startswith(_ALIAS_PREFIX)
+
+
+def has_same_email(one: OrderRow, other: OrderRow) -> bool:
+    """Return whether two orders have an email address, and it is the same."""
+    return (email := _email_of(one)) is not None and email == _email_of(other)
+
+
+def are_available(tables: Tables) -> bool:
+    """Return whether every process that writes to a shard knows these rules."""
+    return old_rules.ORDER_OWNERS.is_available(group.writers_version(tables))
+
+
+def assign(tables: Tables, order: OrderRow, entry: StaffEntry) -> OrderRow:
+    """Return the row of an order that staff entered, with the owner that it is to get.
+
+    That is the account that staff have picked, or else the owner of its original. The
+    order stays with its own guest if that owner has been erased meanwhile.
+    """
+    if entry.account is not None:
+        account = tables.get(AccountRow, entry.account.user)
+        if account is None or account.created_at != entry.account.created_at:
+            return order
+        return replace(order, username=account.username, key=None, is_assigned=1)
+    if order.copied_from is None or not are_available(tables):
+        return order
+    original = tables.get(OrderRow, order.copied_from)
+    if original is None or original.placed_at is None:
+        return order  # A plain copy can name an order that is still pending.
+    is_linked = order.is_follow_up or entry.ships_with
+    if original.username == GUEST_PREFIX or not (
+        is_linked or has_same_email(order, original)
+    ):
+        return order
+    is_assigned = original.is_assigned if is_linked else 1
+    return replace(order, username=original.username, key=None, is_assigned=is_assigned)
+
+
+def transfer(tables: Tables, order: OrderRow, username: str) -> OrderRow:
+    """Transfer an order to another user, and return its new row.
+
+    The order's events that name the former user as their author now name the new one.
+    """
+    # Drop the order's idempotency key. Keys are per user, so the new owner may use the
+    # same key for another call.
+    transferred = replace(order, username=username, key=None)
+    tables.put(transferred)
+    if order.changes:
+        for event in tables.select(OrderEventRow, events.BY_ORDER, order.log_index):
+            if event.by == order.username:
+                tables.put(replace(event, by=username))
+    return transferred
+
+
+def release_if_mistaken(tables: Tables, old: OrderRow, corrected: OrderRow) -> OrderRow:
+    """Pass an assigned order to a new guest, if it is now addressed to somebody else.
+
+    The order stays if the new email address is that of its account. Only the account's
+    own shard knows that address, so on other shards every new address releases it.
+
+    :return: The corrected order's row.
+    """
+    if not old.is_assigned or (email := _email_of(corrected)) in (None, _email_of(old)):
+        return corrected
+    account = tables.get(AccountRow, old.username)
+    if account is not None and contacts.fold_term(account.email or "") == email:
+        return corrected
+    guest = GUEST_PREFIX + _digest(["released", old.order_id])
+    return transfer(tables, replace(corrected, is_assigned=0), guest)
+
+
+def _email_of(order: OrderRow) -> str | None:
+    email = contacts.decode_stored(order.contact).email
+    return contacts.fold_term(email) if email else None
+
+
+def _digest(value: object) -> str:
+    return sha256(msgspec.json.encode(value)).hexdigest()[:32]
