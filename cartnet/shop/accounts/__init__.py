@@ -19,6 +19,7 @@ Read in this order::
     passwords.py       hashes passwords off the reactor
     common_passwords.py  recognises passwords that are easy to guess
     logins.py          handles login, logout and whoami
+    email_lookup.py    finds the accounts that have an email address
     handlers.py        handles account calls in their group
     routes.py          routes account calls at a balancer
     shard_locator.py   finds and caches the shard of a username

@@ -6,7 +6,9 @@ from typing import Annotated, Any, Final
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.escapes import quote_value
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash, Index
 from cartnet.shop.accounts.commands import (
@@ -187,20 +189,27 @@ class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
         check_email("email", self.email)
 
 
-class RequestResetArgs(Arguments, frozen=True):
+class RequestResetArgs(Arguments, frozen=True, omit_defaults=True):
     """The arguments of a request for a password reset link.
 
     Only balancers may set ``address``, which is the client's network address.
+
+    :ivar email: Instead of ``username``, it selects each account that has this email
+        address, or has it as its username.
     """
 
-    username: Logged[Username]
+    username: Logged[Username] | None = None
     address: ClientAddress | None = None
+    email: Annotated[Email, Since(versions.V15)] | None = None
 
     def __post_init__(self) -> None:
-        _canonicalise_username(self, self.username)
+        if (self.username is None) == (self.email is None):
+            raise ValueError("Give either username or email.")
+        if self.username is not None:
+            _canonicalise_username(self, self.username)
 
 
-class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
+class ResetPasswordArgs(Arguments, frozen=True, kw_only=True):
     """The arguments of ``reset_password``.
 
     :ivar reset_token: The last path segment of the reset link.
@@ -208,9 +217,14 @@ class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
     :ivar refuse_common: Refuses a common password for staff, as in ``change_password``.
     """
 
+    username: Logged[Username]
+    address: ClientAddress | None = None
     reset_token: LinkSecret
     password: Password
     refuse_common: Flag = False
+
+    def __post_init__(self) -> None:
+        _canonicalise_username(self, self.username)
 
 
 class CreateResetArgs(Arguments, frozen=True):
@@ -327,7 +341,9 @@ CHANGE_ACCOUNT: Final = Call(
     "change_account",
     ChangeAccountArgs,
     "user",
-    "Set an account's email address. An empty string removes it",
+    "Set an account's email address. Its open orders that had the old address get the"
+    " new one, and a new `access_key`. An empty string removes the address, and changes"
+    " no order",
     OwnAccount,
     http="PATCH /account",
     errors=("not_found", "rate_limited", "unauthenticated"),
@@ -378,8 +394,9 @@ REQUEST_RESET: Final = Call(
     "request_reset",
     RequestResetArgs,
     "anyone",
-    "Mail a password reset link. The response is the same if the account does not"
-    " exist. The call fails with `forbidden` if the shop sends no mail",
+    "Mail a password reset link to the account's email address. The response is the"
+    " same if the account does not exist. The call fails with `forbidden` if the shop"
+    " sends no mail. With `email`, it needs every shard",
     http="POST /password-reset",
     errors=("rate_limited", "forbidden"),
     group="account",

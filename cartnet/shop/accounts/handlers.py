@@ -5,12 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Protocol
 from urllib.parse import quote
 
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
+from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
 from cartnet.replication.objects.group import time_at
-from cartnet.shop.accounts import calls, shard_rules
+from cartnet.shop.accounts import calls, email_lookup, shard_rules
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
@@ -72,6 +73,20 @@ class MailLink(Protocol):
 
         :param has_bought: whether the account has a paid or shipped order.
         """
+
+
+class CorrectOrders(Protocol):
+    """Gives an account's new email address to its open orders."""
+
+    async def __call__(
+        self,
+        context: RequestContext,
+        username: str,
+        old: str | None,
+        new: str,
+        by: str | None,
+    ) -> None:
+        """Replace ``old`` with ``new``, in the name of the staff member ``by``."""
 
 
 class CommonAccountHandlers:
@@ -177,6 +192,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         shop: ShopConfig,
         mail_link: MailLink | None,
         has_bought: Callable[[Tables, str], bool],
+        correct_orders: CorrectOrders,
     ) -> None:
         super().__init__(dispatcher, passwords, None)
         environment = dispatcher.environment
@@ -184,6 +200,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         self._shop = shop
         self._mail_link = mail_link
         self._has_bought = has_bought
+        self._correct_orders = correct_orders
         self._mail_limit = RateLimit(
             environment.real_clock,
             count_max=RESET_MAILS_PER_HOUR_MAX,
@@ -286,8 +303,12 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     ) -> OwnAccount:
         # Whoever controls the email address can reset the password, so changing the
         # address requires the password.
-        account = await self._account_to_change(context)
-        command = ChangeAccount(account.username, context.args.email)
+        account, args = await self._account_to_change(context), context.args
+        if args.email:
+            await self._correct_orders(
+                context, account.username, account.email, args.email, args.by
+            )
+        command = ChangeAccount(account.username, args.email)
         details = await self._dispatcher.propose(command, context.deadline)
         return OwnAccount(**asdict(details))
 
@@ -329,20 +350,53 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     async def _request_reset(
         self, context: RequestContext[calls.RequestResetArgs]
     ) -> object:
-        """Mail a reset link if the account exists and has an email address.
+        """Mail a reset link to each selected account that has an email address.
 
-        Neither the response nor its timing reveals whether the account exists.
+        Neither the response nor its timing reveals whether an account exists.
         """
         if self._mail_link is None:
             raise ApiError(
                 "forbidden",
                 "this shop sends no mail: contact the shop for a password reset link",
             )
-        username = context.args.username
+        args, dispatcher = context.args, self._dispatcher
+        if args.username is not None:
+            await self._mail_reset(context, args.username)
+            return {}
+        assert args.email is not None, "the arguments have a username or an address"
+        # Each account that is found takes a commit, so respond before the search, as
+        # soon as it is certain that this process can do it.
+        await dispatcher.read_linearizable(context, lambda _: None)
+        Deferred.fromCoroutine(self._mail_resets(context, args.email)).addErrback(
+            lambda failure: dispatcher.logger.failure(
+                "unexpected error while creating password reset links", failure
+            )
+        )
+        return {}
+
+    async def _mail_resets(self, context: RequestContext, email: str) -> None:
+        """Mail a link to the accounts with an address, after the request has ended."""
+        dispatcher = self._dispatcher
+        deadline = dispatcher.environment.clock.seconds() + dispatcher.request_timeout
+        context = replace(context, deadline=deadline)
+        try:
+            usernames = await dispatcher.read_linearizable(
+                context,
+                lambda tables: email_lookup.find(tables, email, self._has_bought),
+            )
+            for username in usernames:
+                await self._mail_reset(context, username)
+        except ApiError as error:
+            dispatcher.logger.warn(
+                "could not create a password reset link: {why}", why=error.message
+            )
+
+    async def _mail_reset(self, context: RequestContext, username: str) -> None:
+        assert self._mail_link is not None
         try:
             self._mail_limit.admit(username)
         except ApiError:
-            return {}  # Enough mails were sent recently; do not reveal that.
+            return  # Enough mails were sent recently; do not reveal that.
         token = await self._create_reset_token(context, username)
         # Read the address after storing the token, so that a later change of address
         # revokes the token.
@@ -356,7 +410,6 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         if account is not None and account.email is not None:
             link = self._link(username, token) or ""
             self._mail_link(account.email, username, link, has_bought=has_bought)
-        return {}
 
     async def _create_reset(
         self, context: RequestContext[calls.CreateResetArgs]

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts import calls
 from cartnet.shop.accounts.common_passwords import common_password_error, is_common
@@ -81,8 +82,8 @@ class AccountRoutes:
         routes.add(calls.LOGOUT, self._logout)
         routes.add(calls.GET_RIGHTS, self._get_rights)
         routes.add(calls.CHANGE_PASSWORD, self._change_password)
-        routes.add(calls.REQUEST_RESET, self._reset)
-        routes.add(calls.RESET_PASSWORD, self._reset)
+        routes.add(calls.REQUEST_RESET, self._request_reset)
+        routes.add(calls.RESET_PASSWORD, self._reset_password)
 
     async def _create_account(
         self, context: RequestContext[calls.CreateAccountArgs]
@@ -185,10 +186,28 @@ class AccountRoutes:
         staff = await self._rights.find(context.request.session, context.deadline)
         return MyRights(staff.rights, staff.withheld, staff.common_password)
 
-    async def _reset(
-        self, context: RequestContext[calls.RequestResetArgs | calls.ResetPasswordArgs]
+    async def _request_reset(
+        self, context: RequestContext[calls.RequestResetArgs]
     ) -> object:
-        """Forward a password reset call without revealing if the account exists."""
+        """Ask the username's shard for a reset link, or all shards for an address."""
+        _admit(self._reset_limit, context)
+        username, deadline = context.args.username, context.deadline
+        if username is None:
+            shards = await self._forwarder.shards.all(deadline)
+        else:
+            shards = [await self._shard_of(username, deadline)]
+        call = calls.REQUEST_RESET(**args_with_address(context))
+
+        async def ask(shard: Client) -> None:
+            await send_raw(shard.call, call, resend=True, deadline=deadline)
+
+        await gather(map(ask, shards))
+        return {}
+
+    async def _reset_password(
+        self, context: RequestContext[calls.ResetPasswordArgs]
+    ) -> object:
+        """Forward a new password without revealing if the account exists."""
         _admit(self._reset_limit, context)
         username, deadline = context.args.username, context.deadline
         args = args_with_address(context)

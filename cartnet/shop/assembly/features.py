@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Final
 
 from cartnet.shop.accounts import calls as accounts_calls
@@ -50,6 +51,7 @@ from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.checkout.routes import CheckoutRoutes
 from cartnet.shop.customers import calls as customers_calls
 from cartnet.shop.customers import machine as customers_machine
+from cartnet.shop.customers.email_change import correct_open_orders
 from cartnet.shop.customers.guest_handlers import GuestHandlers
 from cartnet.shop.customers.guest_routes import GuestRoutes
 from cartnet.shop.customers.handlers import ReleaseHandlers
@@ -202,7 +204,12 @@ FEATURES: Final = (
         inventory=accounts_machine.INVENTORY,
         in_directory=lambda d: ShardAssigner(d.dispatcher, d.shards, d.keeper),
         in_shard=lambda s: CustomerAccountHandlers(
-            s.dispatcher, s.passwords, s.settings.config, s.mail_link, has_bought
+            s.dispatcher,
+            s.passwords,
+            s.settings.config,
+            s.mail_link,
+            has_bought,
+            partial(correct_open_orders, s.dispatcher),
         ),
         in_inventory=lambda i: (
             CommonAccountHandlers(i.dispatcher, i.passwords, i.operator.configured),

@@ -4,6 +4,7 @@ Read in this order::
 
     deletion.py        deletes an account, and the personal data in its orders
     guest_orders.py    moves a guest's orders to a new account
+    email_change.py    gives an account's new email address to its open orders
     calls.py           the calls about a guest's data, and those of returns.py
     commands.py        the commands that these calls propose
     results.py         the responses about a guest's data

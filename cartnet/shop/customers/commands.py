@@ -1,7 +1,8 @@
-"""Log commands that erase a guest's order, or give up a lost shard's usernames."""
+"""Log commands that change a customer's order, or give up a lost shard's usernames."""
 
 from __future__ import annotations
 
+from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -18,6 +19,27 @@ class EraseGuestOrder(Command, frozen=True, tag="erase_guest_order"):
 
     order: str
     contact_digest: str
+
+
+class ChangeOrderEmail(Command, frozen=True, tag="change_order_email"):
+    """Give one order the new email address of its account.
+
+    :ivar user: The order's owner. If it has another by now, the command has no effect.
+    :ivar replaces: The digest of the contact that the leader read.
+    :ivar access_key: A new secret for the private link.
+    :ivar by: The staff member who changes the address; null if the customer does.
+    """
+
+    since = versions.V15
+    locks = (Lock.ORDER,)
+
+    order: str
+    user: str
+    replaces: str
+    contact: str
+    found_by: str
+    access_key: str
+    by: str | None = None
 
 
 class RaiseEpoch(Command, frozen=True, tag="raise_epoch"):

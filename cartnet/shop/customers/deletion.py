@@ -117,9 +117,16 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
 
 
 def open_orders(
-    tables: Tables, now: int, column: Literal["username", "log_index"], value: str | int
+    tables: Tables,
+    now: int,
+    column: Literal["username", "log_index"],
+    value: str | int,
+    after: int = 0,
 ) -> list[OrderRow]:
-    """Return the first few open orders whose ``column`` equals ``value``."""
+    """Return the first few open orders whose ``column`` equals ``value``.
+
+    :param after: The log index of the last order of the previous page.
+    """
     reasons = [_IS_OPEN]
     if old_rules.DELAYED_PAYMENTS.is_available(group.version(tables)):
         reasons.append(_IS_CLEARING)
@@ -129,8 +136,10 @@ def open_orders(
         reasons.append(_IS_SWAPPED)
     return tables.select(
         OrderRow,
-        f"{column} = ? AND ({' OR '.join(reasons)}) ORDER BY log_index LIMIT ?",
+        f"{column} = ? AND log_index > ? AND ({' OR '.join(reasons)})"
+        " ORDER BY log_index LIMIT ?",
         value,
+        after,
         *[now - OPEN_ORDER_SECONDS_MAX] * len(reasons),
         OPEN_ORDERS_LISTED_MAX,
     )

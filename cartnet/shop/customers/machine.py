@@ -9,8 +9,19 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount, DeleteAccount
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted
-from cartnet.shop.customers import deletion, guest_data, guest_orders, released_names
-from cartnet.shop.customers.commands import EraseGuestOrder, RaiseEpoch, ReleaseName
+from cartnet.shop.customers import (
+    deletion,
+    email_change,
+    guest_data,
+    guest_orders,
+    released_names,
+)
+from cartnet.shop.customers.commands import (
+    ChangeOrderEmail,
+    EraseGuestOrder,
+    RaiseEpoch,
+    ReleaseName,
+)
 from cartnet.shop.customers.tables import EpochRow, ReleasedNameRow
 from cartnet.shop.machines.machine import Part
 
@@ -41,6 +52,12 @@ def _erase_guest_order(
     return guest_data.erase(tables, now, command)
 
 
+def _change_email(
+    tables: Tables, index: int, now: int, command: ChangeOrderEmail
+) -> CommandResult | None:
+    return email_change.change_email(tables, now, command)
+
+
 def _raise_epoch(tables: Tables, index: int, now: int, command: RaiseEpoch) -> None:
     released_names.raise_epoch(tables, command.epoch)
 
@@ -53,5 +70,5 @@ def _release(
 
 SHARD: Final = Part(
     (EpochRow, ReleasedNameRow),
-    (_create, _delete, _erase_guest_order, _raise_epoch, _release),
+    (_create, _delete, _erase_guest_order, _change_email, _raise_epoch, _release),
 )

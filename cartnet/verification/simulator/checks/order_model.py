@@ -495,6 +495,17 @@ class ShardOrdersModel:
             )
             self.record(order, date, "corrected", by, None)
 
+    def change_email(self, date: int, command: dict[str, Any]) -> None:
+        """Give an order its account's new address, unless it has changed or is busy."""
+        model = self.known.get(command["order"])
+        if model is None or model.is_erased or model.user != command["user"]:
+            return
+        is_free = not model.is_busy and model.changes < APP_CHANGES_MAX
+        if is_free and _digest(model) == command["replaces"]:
+            model.contact = command["contact"]
+            by = command.get("by", model.user)
+            self.record(command["order"], date, "corrected", by, None)
+
     def finish_restock(self, name: str) -> None:
         """Clear a cancelled order's stock hold, once its items are back in stock."""
         order = self.known.get(name)

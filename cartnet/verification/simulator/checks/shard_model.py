@@ -64,7 +64,7 @@ class ShardModel(LogModel):
         kind = command.pop("do")
         self.changes.verdicts.clear()
         match kind:
-            case "note_ahead" | "record_currency" | "revoke_resets":
+            case "note_ahead" | "record_currency" | "revoke_resets" | "change_account":
                 pass
             case "finish_documents" | "store_legacy_documents" | "erase_buyers":
                 pass  # Documents have checks of their own.
@@ -112,6 +112,8 @@ class ShardModel(LogModel):
                     self._erase(command["order"])
             case "remove_consent":
                 self.orders.remove_consent(self.date, **command)
+            case "change_order_email":
+                self.orders.change_email(self.date, command)
             case "finish_checkout":
                 self._finish_checkout(**command)
             case "announce_delay":

@@ -1,0 +1,48 @@
+"""Finds the accounts that get a password reset link for an email address."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.shop.sessions.users import GUEST_PREFIX
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from cartnet.replication.objects.tables import Tables
+
+RESET_ACCOUNTS_MAX: Final = 10
+"""The most accounts on one shard that get a reset link for one request by email
+address. Accounts with a paid or shipped order come first, and then the oldest.
+"""
+
+_CANDIDATES_MAX: Final = 200
+
+
+def find(
+    tables: Tables, email: str, has_bought: Callable[[Tables, str], bool]
+) -> list[str]:
+    """Return the usernames of the accounts that have an address, or are named so.
+
+    Buyers come first, because anyone can register many accounts with their address.
+    """
+    # The databases' LOWER changes only ASCII letters.
+    spellings = email.encode().lower().decode(), email.lower()
+    accounts = tables.select(
+        AccountRow,
+        "email IS NOT NULL AND LOWER(email) IN (?, ?)"
+        f" AND username NOT LIKE '{GUEST_PREFIX}%'"
+        " ORDER BY created_at, username LIMIT ?",
+        *spellings,
+        _CANDIDATES_MAX,
+    )
+    with suppress(ValueError):
+        named = tables.get(AccountRow, canonical_username(email))
+        if named is not None and named not in accounts:
+            accounts = [named, *accounts]
+    usernames = [account.username for account in accounts]
+    usernames.sort(key=lambda username: not has_bought(tables, username))
+    return usernames[:RESET_ACCOUNTS_MAX]
