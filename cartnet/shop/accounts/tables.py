@@ -18,7 +18,16 @@ class ShardAssignmentRow(msgspec.Struct, frozen=True, gc=False):
     shard: str
 
 
-@stored("accounts", "username")
+@stored(
+    "accounts",
+    "username",
+    indexes=(
+        (
+            "accounts_by_email ON accounts (LOWER(email)) WHERE email IS NOT NULL",
+            Since(versions.V15),
+        ),
+    ),
+)
 class AccountRow(msgspec.Struct, frozen=True, gc=False):
     """An account. A guest's account has a name that is not a valid login.
 

@@ -25,6 +25,10 @@ class Shop(Bookshop):
     def change(self, email, password="correct horse"):
         return self.ask("change_account", self.ada, email=email, password=password)
 
+    def change_on_shard(self, args, session=None):
+        call = self.clients["s1"].call
+        return self.wait(call("change_account", args, session=session, resend=False))
+
     def order(self, email=OLD, session=None):
         session = session or self.ada
         self.ask("add_to_cart", session, item="mug", quantity=1)
@@ -110,7 +114,7 @@ def test_an_interrupted_change_is_finished_by_the_next(shop, retried):
     shop.before_command(2, lose_leader)
     args = {"email": NEW, "password": "correct horse"}
     with pytest.raises(ApiError):
-        shop.wait(shop.clients["s1"].call("change_account", args, session=shop.ada))
+        shop.change_on_shard(args, shop.ada)
     assert [*map(shop.email_of, orders)] == [NEW, OLD]
     assert shop.ask("get_account", shop.ada)["email"] == OLD
 
@@ -139,7 +143,7 @@ def test_repeated_changes_stop_causing_mails(shop):
     assert len([*filter(None, mails)]) == EMAIL_CHANGES_MAILED_MAX
 
     by_staff = {"user": "ada", "email": NEW, "by": "operator"}
-    shop.wait(shop.clients["s1"].call("change_account", by_staff))
+    shop.change_on_shard(by_staff)
 
     assert customer_mail(shop.settings, latest(shop, order)).to == NEW
 
