@@ -89,6 +89,7 @@ from cartnet.shop.orders.handlers import OrderHandlers
 from cartnet.shop.orders.holds import calls as holds_calls
 from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.rules import has_bought
+from cartnet.shop.orders.steps import machine as steps_machine
 from cartnet.shop.overview import calls as overview_calls
 from cartnet.shop.overview.routes import OverviewRoutes
 from cartnet.shop.pages import calls as pages_calls
@@ -409,6 +410,7 @@ FEATURES: Final = (
         inventory=closing.INVENTORY,
         in_router=lambda r: ClosingRoutes(r.routes, r.settings, r.environment),
     ),
+    Feature("orders", (), shard=steps_machine.SHARD),
     Feature("orders", refunds_calls.CALLS, shard=refunds_machine.SHARD),
     Feature(
         "orders",

@@ -29,7 +29,7 @@ class Lock(IntEnum):
     """
 
     FOLLOW_UPS = auto()
-    """Make other successors and exchanges wait, whichever order they follow."""
+    """Make the other commands that link orders or store steps wait, for all orders."""
 
     NAMED_ACCOUNT = auto()
     """Lock the account named in the command's ``username``."""

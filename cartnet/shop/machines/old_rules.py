@@ -231,3 +231,6 @@ RECORDED_REVOCATIONS: Final = Capability(versions.V15)
 
 ORDER_OWNERS: Final = Capability(versions.V15)
 """An order that staff enter can belong to an account, or to its original's owner."""
+
+ORDER_STEPS: Final = Capability(versions.V15)
+"""An order and its additions follow each other's changes, and their successors."""

@@ -73,8 +73,8 @@ def _resend(
 ) -> CommandRejected | None:
     if order.placed_at is None:
         return fulfilment.PENDING
-    if order.pending_swap is not None:
-        return fulfilment.SWAPPING
+    if rejection := fulfilment.check_not_busy(tables, order):
+        return rejection
     if order.status == "cancelled":
         return CANCELLED
     if order.username == GUEST_PREFIX:

@@ -39,7 +39,7 @@ class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
 
     call = "mark_order"
     key_fields = ("order", "delivery", "tracking", "note")
-    locks = (Lock.ORDER,)
+    locks = (Lock.FOLLOW_UPS, Lock.ORDER)
 
     order: str
     delivery: str
@@ -131,7 +131,7 @@ class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
 
     call = "correct_order"
     key_fields = ("order", "arguments")
-    locks = (Lock.ORDER,)
+    locks = (Lock.FOLLOW_UPS, Lock.ORDER)
 
     order: str
     arguments: str

@@ -122,6 +122,13 @@ def fold_term(text: str) -> str:
     return text.encode().lower().decode()
 
 
+def have_same_email(one: Contact, other: Contact) -> bool:
+    """Return whether two contacts have an email address, and it is the same."""
+    return bool(one.email) and fold_term(one.email or "") == fold_term(
+        other.email or ""
+    )
+
+
 def normalise(text: str) -> str:
     """Remove case and accents, so that a search matches without them."""
     decomposed = unicodedata.normalize("NFKD", text.casefold())

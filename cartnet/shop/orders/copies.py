@@ -3,12 +3,14 @@
 A *successor* is a copy that replaces a cancelled order, and an *exchange* is a copy for
 which the buyer has returned some units. Both are *follow-ups*: they depend on their
 original's state, and so are always on its shard. An *addition* is a copy that is
-shipped with its original, and is on that shard too. Any other copy is *plain*.
+shipped with its *first order*, and is on that shard too. The first order is its
+original, until one of the two is replaced. Any other copy is *plain*.
 """
 
 from __future__ import annotations
 
 from collections import deque
+from itertools import islice
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -31,6 +33,8 @@ if TYPE_CHECKING:
 COPIES_LISTED_MAX: Final = 100
 """The most copies that an order lists. The oldest plain copies are left out first."""
 
+_CANCELLED_ADDITIONS_MAX: Final = 20
+
 
 def find_copies(tables: Tables, original: OrderRow) -> list[OrderRow]:
     """Return an order's copies on its own shard, oldest first."""
@@ -45,24 +49,66 @@ def find_copies(tables: Tables, original: OrderRow) -> list[OrderRow]:
     return sorted(rows, key=lambda row: row.log_index)
 
 
-def find_additions(tables: Tables, original: OrderRow) -> list[OrderRow]:
+def find_additions(tables: Tables, first: OrderRow) -> list[OrderRow]:
     """Return an order's uncancelled additions, oldest first. Some may be pending."""
-    if original.additions is None:
+    return [
+        row
+        for row in find_listed(tables, first)
+        if row.status != "cancelled" and added_to(row) == first.log_index
+    ]
+
+
+def find_listed(tables: Tables, first: OrderRow) -> list[OrderRow]:
+    """Return the existing orders in an order's column ``additions``."""
+    indexes = msgspec.json.decode(first.additions or "[]", type=list[int])
+    return [row for index in indexes if (row := tables.get(OrderRow, index))]
+
+
+def find_relatives(tables: Tables, order: OrderRow) -> list[OrderRow]:
+    """Return the others among a first order and its additions, even if cancelled."""
+    if not order.is_linked:
         return []
-    indexes = msgspec.json.decode(original.additions, type=list[int])
-    rows = [tables.get(OrderRow, index) for index in indexes]
-    return [row for row in rows if row is not None and row.status != "cancelled"]
+    first = find_first_order(tables, order) or order
+    own = [r for r in find_listed(tables, first) if added_to(r) == first.log_index]
+    return [row for row in (first, *own) if row.log_index != order.log_index]
+
+
+def with_addition(tables: Tables, first: OrderRow, index: int) -> OrderRow:
+    """Return an order's row with one more addition, and without the rejected ones.
+
+    The latest cancelled additions stay, because a correction must still reach them.
+    """
+    rows = find_additions(tables, first)
+    if old_rules.ORDER_STEPS.is_available(group.writers_version(tables)):
+        cancelled = [r for r in find_listed(tables, first) if r.status == "cancelled"]
+        rows += cancelled[-_CANCELLED_ADDITIONS_MAX:]
+    indexes = sorted([index, *[row.log_index for row in rows]])
+    return replace(first, additions=msgspec.json.encode(indexes).decode())
 
 
 def original_of(tables: Tables, copy: OrderRow) -> OrderRow:
-    """Return the order from which a follow-up or an addition was copied."""
+    """Return the order from which a follow-up was copied."""
     original = tables.get(OrderRow, copy.copied_from)
     assert original is not None, "only a pending order is ever deleted"
     return original
 
 
+def added_to(order: OrderRow) -> int | None:
+    """Return the log index of an addition's first order, or None for other orders."""
+    if order.added_to is not None or order.copied_from is None:
+        return order.added_to
+    assert order.staff_entry is not None, "only staff make copies"
+    return order.copied_from if decode_entry(order.staff_entry).ships_with else None
+
+
+def find_first_order(tables: Tables, order: OrderRow) -> OrderRow | None:
+    """Return the order with which an addition is shipped, or None for other orders."""
+    index = added_to(order)
+    return None if index is None else tables.get(OrderRow, index)
+
+
 def is_addition(order: OrderRow) -> bool:
-    return order.copied_from is not None and _describe(order).ships_with
+    return added_to(order) is not None
 
 
 def is_exchange(order: OrderRow) -> bool:
@@ -78,7 +124,7 @@ def _describe(copy: OrderRow) -> ListedCopy:
         copy.shown_status,
         entry.replaces,
         entry.returned,
-        ships_with=entry.ships_with,
+        ships_with=added_to(copy) == copy.copied_from,
         restock_returned=entry.restock_returned,
     )
 
@@ -114,9 +160,8 @@ def with_exchanges(tables: Tables, order: OrderRow, response: Order) -> Order:
 
 def with_added_to(tables: Tables, order: OrderRow, response: Order) -> Order:
     """If the order is an addition, fill in the number of the order it ships with."""
-    if not is_addition(order):
-        return response
-    return replace(response, addition_to=original_of(tables, order).number)
+    first = find_first_order(tables, order)
+    return response if first is None else replace(response, addition_to=first.number)
 
 
 def find_exchanged_number(tables: Tables, order: OrderRow) -> int | None:
@@ -125,17 +170,23 @@ def find_exchanged_number(tables: Tables, order: OrderRow) -> int | None:
 
 
 def successors_of(tables: Tables, order: OrderRow) -> Iterator[ListedCopy]:
-    """Yield all successors of the first order that ``order`` descends from.
+    """Yield all successors of the oldest order that ``order`` descends from."""
+    return map(_describe, islice(orders_of_purchase(tables, order), 1, None))
+
+
+def orders_of_purchase(tables: Tables, order: OrderRow) -> Iterator[OrderRow]:
+    """Yield the oldest order that ``order`` descends from, and then its successors.
 
     Each of them stands for the same purchase, so at most one may be uncancelled.
     """
     while order.is_follow_up and _describe(order).replaces:
         order = original_of(tables, order)
+    yield order
     originals = deque([order])
     while originals:
         for row in find_copies(tables, originals.popleft()):
-            if (copy := _describe(row)).replaces:
-                yield copy
+            if _describe(row).replaces:
+                yield row
                 originals.append(row)
 
 

@@ -36,6 +36,7 @@ if TYPE_CHECKING:
         CorrectOrder,
         NoteOrder,
     )
+    from cartnet.shop.orders.steps.commands import CopiedContact
     from cartnet.shop.orders.tables import OrderRow
 
 STAFF_NOTES_MAX: Final = 50
@@ -114,6 +115,21 @@ def correct(
     return None
 
 
+def follow(
+    tables: Tables, now: int, order: OrderRow, copied: CopiedContact, by: str | None
+) -> None:
+    """Give an order the details that were corrected in a linked order.
+
+    The customer has had a mail about those, so only a new link needs another.
+    """
+    corrected = _correct_contact(order, copied)
+    if isinstance(corrected, CommandRejected) or corrected == order:
+        return
+    keeps_link = corrected.access_key == order.access_key
+    corrected = owners.release_if_mistaken(tables, order, corrected)
+    events.record(tables, now, corrected, "corrected", by, unmailed=keeps_link)
+
+
 def _keeps_contact(order: OrderRow, command: CorrectOrder) -> bool:
     """Return whether the contact stays as it is, except for withdrawn consent."""
     old, new = map(contacts.decode_stored, (order.contact, command.contact))
@@ -121,7 +137,7 @@ def _keeps_contact(order: OrderRow, command: CorrectOrder) -> bool:
 
 
 def _correct_contact(
-    order: OrderRow, command: CorrectOrder
+    order: OrderRow, command: CorrectOrder | CopiedContact
 ) -> OrderRow | CommandRejected:
     old, new = map(contacts.decode_stored, (order.contact, command.contact))
     if new == old:

@@ -24,6 +24,7 @@ from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.holds.reads import find_obstacles
 from cartnet.shop.orders.holds.refunded import is_paid_back
 from cartnet.shop.orders.references import normalise_tracking
+from cartnet.shop.orders.steps.tables import check_idle
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.payments.late import match_with_successor
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
@@ -126,6 +127,11 @@ The text is part of the replicated state, so it must never change.
 """
 
 
+def check_not_busy(tables: Tables, order: OrderRow) -> CommandRejected | None:
+    """Return ``unavailable`` while an order is being swapped, or has a step to take."""
+    return SWAPPING if order.pending_swap is not None else check_idle(tables, order)
+
+
 def mark(
     tables: Tables, now: int, order: OrderRow, command: MarkOrder
 ) -> CommandRejected | None:
@@ -223,10 +229,16 @@ def _next_tracking(tables: Tables, order: OrderRow, command: MarkOrder) -> str |
         return order.tracking
     if command.tracking and not command.another_parcel:
         return command.tracking
+    if not command.tracking:
+        return previous_tracking(tables, order)
     numbers = tracking_numbers(history(tables, order))
-    if not command.tracking:  # Removing the last number leaves the one before it.
-        return numbers[-2] if len(numbers) > 1 else None
     return order.tracking if command.tracking in numbers else command.tracking
+
+
+def previous_tracking(tables: Tables, order: OrderRow) -> str | None:
+    """Return the tracking number that is left when an order's latest one is removed."""
+    numbers = tracking_numbers(history(tables, order))
+    return numbers[-2] if len(numbers) > 1 else None
 
 
 def ship(
@@ -297,8 +309,8 @@ def cancel(
     """Cancel an order, unless it is already cancelled, and schedule its restock."""
     if order.placed_at is None:
         return PENDING
-    if order.pending_swap is not None:
-        return SWAPPING
+    if rejection := check_not_busy(tables, order):
+        return rejection
     if order.status == "cancelled":
         return orders.response_or_saga(tables, order)
     if command.by is None and order.status != "unpaid":

@@ -36,6 +36,7 @@ from cartnet.shop.orders.results import (
 from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.orders.search.interrupted import InterruptedSearches
 from cartnet.shop.orders.search.page_search import PageSearch
+from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.views import for_customer, for_download, for_staff
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import MovePayment
@@ -65,6 +66,7 @@ class OrderHandlers:
         """:param coordinator: Restocks cancelled orders."""
         self._dispatcher = dispatcher
         self._coordinator = coordinator
+        self._steps = StepRunner(dispatcher, coordinator)
         self._searches = InterruptedSearches[PageSearch]()
         dispatcher.serve(calls.LIST_ORDERS, self._list_orders)
         dispatcher.serve(calls.GET_ORDER, self._get_order)
@@ -74,7 +76,7 @@ class OrderHandlers:
         dispatcher.serve(calls.LIST_EVENTS, self._list_events)
         dispatcher.serve(refund_calls.REFUND_ORDER, self._change_order)
         dispatcher.serve(refund_calls.MOVE_PAYMENT, self._change_order)
-        dispatcher.serve(calls.MARK_ORDER, self._change_order)
+        dispatcher.serve(calls.MARK_ORDER, self._mark_order)
         dispatcher.serve(calls.SHIP_ORDER, self._change_order)
         dispatcher.serve(calls.HOLD_ORDER, self._change_order)
         dispatcher.serve(calls.RELEASE_ORDER, self._change_order)
@@ -146,6 +148,14 @@ class OrderHandlers:
         order = await self._propose_and_restock(context)
         return as_placed(for_staff(order) if context.args.by else for_customer(order))
 
+    async def _mark_order(
+        self, context: RequestContext[calls.MarkOrderArgs]
+    ) -> PlacedOrder:
+        order = await self._change_order(context)
+        if context.args.tracking is not None:
+            await self._steps.finish(context, order.id)
+        return order
+
     async def _cancel_order(
         self, context: RequestContext[calls.CancelOrderArgs]
     ) -> PlacedOrder:
@@ -181,7 +191,7 @@ class OrderHandlers:
         """Propose a change to an order, and wait for any restock that it starts."""
         session = None if context.args.by else self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
-        result = await self._dispatcher.propose(command, context.deadline)
+        result = await self._steps.propose(context, command)
         if not isinstance(result, RestockBegun):
             assert isinstance(result, Order)
             return result
@@ -203,12 +213,13 @@ class OrderHandlers:
         while True:
             command = await self._build_correction(context)
             try:
-                order = await self._dispatcher.propose(command, context.deadline)
+                order = await self._steps.propose(context, command)
             except ApiError as error:
                 if not CHANGED_MEANWHILE.caused(error):
                     raise
             else:
                 assert isinstance(order, Order)
+                await self._steps.finish(context, order.id)
                 return as_placed(for_staff(order))
 
     async def _build_correction(

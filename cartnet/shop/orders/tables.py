@@ -219,12 +219,15 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar swaps: The number of its swaps that are done.
     :ivar pending_swap: The id of the swap that awaits the inventory's decision.
     :ivar additions: The log indexes of its additions as JSON, or null. They include
-        those that are pending, or were rejected and no longer exist.
+        those that are pending or cancelled, that a successor has adopted, or that were
+        rejected and no longer exist.
     :ivar source: The ``Source`` from which its customer came, as JSON, or null.
     :ivar is_trial: 1 if it came through a trial link, or follows from a test order. It
         is then a test order, unless its payment has a ``livemode`` of 1.
     :ivar is_assigned: 1 if its owner did not place it, but got it from staff, from its
         original, or through ``keep_order``. A corrected email address can undo that.
+    :ivar added_to: The log index of the first order, if a replacement has made this one
+        an addition to it. Any other addition's first order is ``copied_from``.
     """
 
     log_index: int
@@ -269,11 +272,17 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     source: Annotated[str | None, Since(versions.V14)] = None
     is_trial: Annotated[int, Since(versions.V15)] = 0
     is_assigned: Annotated[int, Since(versions.V15)] = 0
+    added_to: Annotated[int | None, Since(versions.V15)] = None
     lines: tuple[OrderLineRow, ...] = ()
 
     @property
     def shown_status(self) -> str:
         return self.status or ("pending" if self.placed_at is None else "placed")
+
+    @property
+    def is_linked(self) -> bool:
+        """Whether it is a copy of an order on its shard, or has had additions."""
+        return self.copied_from is not None or self.additions is not None
 
     @property
     def holders(self) -> list[CallerId]:

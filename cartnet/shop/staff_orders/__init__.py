@@ -11,8 +11,9 @@ Read in this order::
     machine.py     the commands that begin the order, and their rule
     follow_ups.py  decides whether an order can be replaced, or its units exchanged
     additions.py   decides whether an order can get an addition, and links the two
+    adoption.py    lets a successor take its original's place among such orders
     shipping.py    checks that an exchange or an addition suits its shipping method
     drafts.py      drafts a copy or an exchange from its original
     results.py     those drafts as the API returns them
-    job.py         moves a replaced order's payment if the handler was interrupted
+    job.py         finishes the moves of payments, and the steps, that were interrupted
 """

@@ -4,12 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-import msgspec
-from msgspec.structs import replace
-
 from cartnet.base.limits import ADDITIONS_MAX
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.orders.copies import find_additions, is_addition
+from cartnet.shop.orders.copies import find_additions, is_addition, with_addition
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.commands import CommandRejected
@@ -54,7 +51,5 @@ def check(tables: Tables, original: OrderRow) -> CommandRejected | None:
 
 
 def link(tables: Tables, original: OrderRow, index: int) -> None:
-    """List a new addition in its original, and drop the rejected and cancelled ones."""
-    indexes = [each.log_index for each in find_additions(tables, original)]
-    additions = msgspec.json.encode([*indexes, index]).decode()
-    tables.put(replace(original, additions=additions))
+    """List a new addition in its original."""
+    tables.put(with_addition(tables, original, index))

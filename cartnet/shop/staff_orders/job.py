@@ -1,6 +1,7 @@
-"""The background job that moves the payments of replaced orders to their successors.
+"""The background job that finishes the changes that span several orders.
 
-``create_order`` normally does that itself. The job takes over if it was interrupted.
+It moves the payments of replaced orders to their successors, and applies orders' steps.
+A call's handler normally does both itself. The job takes over if that was interrupted.
 """
 
 from __future__ import annotations
@@ -15,11 +16,11 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 PAYMENT_MOVE_SECONDS: Final = 10.0
-"""The pause between searches for payments that still have to move to a successor."""
+"""The pause between searches for unfinished moves and steps."""
 
 
 class PaymentMoveJob(ShardJob):
-    action = "move the replaced orders' payments"
+    action = "move payments, and update linked orders"
 
     @override
     async def serve(self, shard: Client) -> bool:

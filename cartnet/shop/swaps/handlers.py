@@ -16,6 +16,7 @@ from cartnet.shop.carts.texts import encode_texts
 from cartnet.shop.checkout.handlers import ANY_ITEM
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
+from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.swaps import shipping
 from cartnet.shop.swaps.calls import SWAP_ITEMS, SWAP_STOCK
@@ -53,6 +54,7 @@ class SwapHandlers:
         self._dispatcher = dispatcher
         self._proposer = proposer
         self._coordinator = coordinator
+        self._steps = StepRunner(dispatcher, coordinator)
         dispatcher.serve(SWAP_ITEMS, self._swap)
 
     async def _swap(self, context: RequestContext[SwapItemsArgs]) -> PlacedOrder:
@@ -92,7 +94,7 @@ class SwapHandlers:
                 context, command, known_result
             ):
                 raise refusal
-        return await self._dispatcher.propose(command, context.deadline)
+        return await self._steps.propose(context, command)
 
     async def _check_shipping(
         self, context: RequestContext, command: BeginSwap

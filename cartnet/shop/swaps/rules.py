@@ -119,8 +119,8 @@ def _check(
 ) -> CommandRejected | None:
     if order.placed_at is None:
         return fulfilment.PENDING
-    if order.pending_swap is not None:
-        return fulfilment.SWAPPING
+    if rejection := fulfilment.check_not_busy(tables, order):
+        return rejection
     if reason := _find_obstacle(tables, order, command):
         return rejections.conflict(reason)
     if order.swaps >= ORDER_SWAPS_MAX:

@@ -96,7 +96,7 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
                 [ready, *_shipping_instructions(order), *due, *staff_note(order)],
                 kind="ready",
             )
-        case ("shipped" | "tracked", _) if not is_pickup:
+        case ("shipped" | "tracked", _) if not (is_pickup or is_unmailed):
             return shipping_notice(shop, order)
         case ("delayed", _) if not is_unmailed:
             title = _("A new date for your order %(number)s")
@@ -113,7 +113,7 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
                 + (reminder.blocks if reminder else []),
                 has_address=True,
             )
-        case ("cancelled", _) if not is_moved_to_cart(order):
+        case ("cancelled", _) if not (is_moved_to_cart(order) or is_unmailed):
             return Announcement(
                 _("We have received the return of your order %(number)s")
                 if order.delivery == "returned"

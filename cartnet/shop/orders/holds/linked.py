@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.shop.orders.copies import (
     find_additions,
-    is_addition,
+    find_first_order,
     is_exchange,
     original_of,
 )
@@ -22,13 +22,11 @@ if TYPE_CHECKING:
 
 
 def find_partners(tables: Tables, order: OrderRow) -> list[OrderRow]:
-    """Return an order's additions, or an addition's original, that await shipping."""
+    """Return an order's additions, or its first order, that await shipping."""
     if not _awaits_shipping(tables, order):
         return []
-    if is_addition(order):
-        linked = [original_of(tables, order)]
-    else:
-        linked = find_additions(tables, order)
+    first = find_first_order(tables, order)
+    linked = find_additions(tables, order) if first is None else [first]
     return [each for each in linked if _awaits_shipping(tables, each)]
 
 

@@ -49,9 +49,8 @@ class HoldReader:
     def add_to(self, row: OrderRow, order: Order) -> Order:
         """Return an order with its holds. It may be as it was at an earlier event."""
         known = _NO_CIRCUMSTANCES
-        is_linked = row.copied_from is not None or row.additions is not None
         is_flagged = row.log_index in self._flagged
-        if (is_linked or is_flagged) and order.delivery != "shipped":
+        if (row.is_linked or is_flagged) and order.delivery != "shipped":
             known = _read_circumstances(self._tables, row)._replace(
                 partners=linked.find_partners(self._tables, row),
                 disputed_originals=linked.find_disputed_originals(self._tables, row),
