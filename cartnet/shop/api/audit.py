@@ -29,6 +29,7 @@ These values of ``what`` help after a theft:
     them. The matching ``change_settings`` has the caller's address.
 :event download: The ``file`` that staff downloaded: orders, books or invoices.
 :event export_guest: A search for, or download of, a guest's data.
+:event export_account: A download of an account's data.
 :event export_order: A download of one order's personal data.
 :event find_buyers: A page of the list of buyers, or a search in it, without the search
     text.

@@ -1,18 +1,26 @@
-"""API calls for a guest's data, and for the usernames that a lost shard gives up."""
+"""API calls for a customer's data, and for the usernames that a lost shard gives up."""
 
 from __future__ import annotations
 
 from typing import Final
 
+from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.accounts.results import AccountList, UsernameList
 from cartnet.shop.api.annotations import Logged
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import Email, OrderId, PageCursor
+from cartnet.shop.api.field_types import Email, OrderId, PageCursor, SingleLine
 from cartnet.shop.api.identity import IdentityArgs
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.results import Cart
 from cartnet.shop.customers.commands import RaiseEpoch
-from cartnet.shop.customers.results import ErasedOrders, GuestData, OpenOrders
+from cartnet.shop.customers.results import (
+    AccountData,
+    ErasedOrders,
+    GuestData,
+    OpenOrders,
+)
 from cartnet.shop.unsubscribes.results import FoundUnsubscribe
 
 
@@ -21,6 +29,16 @@ class GuestArgs(Arguments, frozen=True):
 
 
 class ExportGuestArgs(GuestArgs, frozen=True):
+    before: PageCursor | None = None
+
+
+class ExportAccountArgs(Arguments, frozen=True):
+    """Selects a page of an account's data.
+
+    :ivar user: The account's username.
+    """
+
+    user: Logged[SingleLine]
     before: PageCursor | None = None
 
 
@@ -73,6 +91,24 @@ ERASE_GUEST: Final = Call(
     right="customers",
     group="router",
     audit="staff",
+)
+
+EXPORT_ACCOUNT: Final = Call(
+    "export_account",
+    ExportAccountArgs,
+    "staff",
+    "Get an account's details, cart and orders, with their documents, reviews and"
+    " verified withdrawals, in pages like those of `export_guest`. It also needs the"
+    " right `orders`",
+    AccountData,
+    http="POST /account/export",
+    errors=("not_found",),
+    right="customers",
+    is_large=True,
+    group="router",
+    since=versions.V15,
+    audit="staff",
+    is_export=True,
 )
 
 EXPORT_ORDER: Final = Call(
@@ -132,14 +168,25 @@ ERASE_GUEST_ORDERS: Final = Call(
     "erase_guest_orders", GuestArgs, "replica", response=ErasedOrders, group="shard"
 )
 
+READ_ACCOUNT_CART: Final = Call(
+    "read_account_cart",
+    ExportAccountArgs,
+    "replica",
+    response=Cart,
+    group="shard",
+    query=lambda tables, args: carts.read(tables, args.user),
+)
+
 GUEST_CALLS: Final = (
     EXPORT_GUEST,
     ERASE_GUEST,
+    EXPORT_ACCOUNT,
     EXPORT_ORDER,
     ERASE_ORDER,
     GET_ORDER_UNSUBSCRIBE,
     LIST_OPEN_GUEST_ORDERS,
     ERASE_GUEST_ORDERS,
+    READ_ACCOUNT_CART,
 )
 
 RAISE_EPOCH: Final = Call(

@@ -42,10 +42,11 @@ def is_same_address(one: str, other: str) -> bool:
 
 def open_ids(tables: Tables, now: int, found: list[OrderRow]) -> list[str]:
     """Return the ids of the open orders, which cannot be anonymised yet."""
-    return [order.order_id for order in found if _is_open(tables, now, order)]
+    return [order.order_id for order in found if is_open(tables, now, order)]
 
 
-def _is_open(tables: Tables, now: int, order: OrderRow) -> bool:
+def is_open(tables: Tables, now: int, order: OrderRow) -> bool:
+    """Return whether an order still needs its customer's details."""
     if deletion.open_orders(tables, now, "log_index", order.log_index):
         return True
     # Erasure would remove the only sign that the customer is owed goods or money.
@@ -66,7 +67,7 @@ def erase(
         return ErasedOrders(0)
     if contacts.digest(order.contact) != command.contact_digest:
         return ErasedOrders(0)
-    if _is_open(tables, now, order):
+    if is_open(tables, now, order):
         return deletion.has_open_orders("guest", [order.order_id])
     deletion.anonymise(tables, now, [order])
     if old_rules.ERASED_CART_TEXTS.is_available(group.version(tables)):

@@ -1,4 +1,4 @@
-"""Collects a page of a guest's data for ``export_guest`` or ``export_order``.
+"""Collects a page of a customer's data, as for ``export_guest`` or ``export_order``.
 
 The pages list the orders with their documents and reviews first, and then the
 withdrawals. The cursor is therefore one of ``find_orders``, or one of
@@ -9,10 +9,12 @@ their own, which have a third kind of cursor.
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from abc import ABC, abstractmethod
+from itertools import compress
+from typing import TYPE_CHECKING, Any, Final, TypeVar, override
 
 import msgspec
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
@@ -22,7 +24,7 @@ from cartnet.shop.api.sender import send
 from cartnet.shop.books.calls import GET_DOCUMENT, GetDocumentArgs
 from cartnet.shop.customers.calls import ExportGuestArgs, ExportOrderArgs
 from cartnet.shop.customers.guest_data import is_guest_with, is_same_address
-from cartnet.shop.customers.results import GuestData
+from cartnet.shop.customers.results import CustomerData, GuestData
 from cartnet.shop.documents.results import Document
 from cartnet.shop.orders.calls import FIND_ORDERS, GET_ORDER, FindOrders, GetOrderArgs
 from cartnet.shop.orders.results import Order
@@ -43,7 +45,6 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.product_reviews.results import OwnProductReview
     from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.unsubscribes.results import Unsubscribe
     from cartnet.shop.withdrawals.results import Withdrawal
 
 A = TypeVar("A", bound=Arguments)
@@ -58,59 +59,48 @@ _ALL_WITHDRAWALS: Final = f"{'9' * 15}-{'f' * HASH_DIGITS}"
 """The cursor that precedes the newest withdrawal."""
 
 
-class GuestExport:
+class Export(ABC):
     """Answers one request, by making other staff calls with the caller's rights."""
 
     def __init__(self, routes: Routes, context: RequestContext[Any]) -> None:
         self._routes = routes
         self._context = context
-        self._args: ExportGuestArgs | ExportOrderArgs = context.args
+        self._before: str | None = context.args.before
 
-    async def read_page(self) -> GuestData:
-        page = await self._read_lists()
-        if self._args.before is not None:
-            return page
-        return replace(page, unsubscribe=await self._read_unsubscribe(page))
+    @abstractmethod
+    async def _read_orders(self) -> CustomerData:
+        """Return the requested page of orders, with their documents and reviews."""
 
-    async def _read_unsubscribe(self, first_page: GuestData) -> Unsubscribe | None:
-        forwarder, deadline = self._routes.forwarder, self._context.deadline
-        if isinstance(self._args, ExportOrderArgs):
-            (order,) = first_page.orders
-            return await read_order_unsubscribe(forwarder, order, deadline)
-        return await read_unsubscribe(forwarder, self._args.email, deadline)
+    @abstractmethod
+    def _is_own_order(self, order: Order) -> bool: ...
 
-    async def _read_lists(self) -> GuestData:
-        before = self._args.before
+    @abstractmethod
+    async def _is_own_withdrawal(self, withdrawal: Withdrawal) -> bool: ...
+
+    def _cursor_after(self, order: Order) -> str:
+        return str(OrderPosition.of(order))
+
+    async def _read_lists(self) -> CustomerData:
+        before = self._before
         if before is not None and _WITHDRAWALS_CURSOR.fullmatch(before):
-            return await self._add_withdrawals(GuestData((), before))
+            return await self._add_withdrawals(CustomerData((), before))
         if before is not None and (cursor := _REVIEWS_CURSOR.fullmatch(before)):
             return await self._continue_reviews(cursor[3], cursor[1] or None)
-        if isinstance(self._args, ExportOrderArgs):
-            order = await self._fetch(GET_ORDER, GetOrderArgs(self._args.order))
-            documents = tuple(await self._read_documents(order))
-            page = GuestData((for_download(order),), _ALL_WITHDRAWALS, documents)
-            written = await self._read_reviews(order)
-            is_full = _size([page, written]) > ORDERS_PAGE_BYTES_MAX
-            if written.next or (written.reviews and is_full):
-                return replace(page, next=_reviews_cursor(order))
-            page = replace(page, product_reviews=written.reviews)
-        else:
-            page = await self._read_orders(self._args.email, before)
+        page = await self._read_orders()
         if page.next != _ALL_WITHDRAWALS:
             return page
         longer = await self._add_withdrawals(page)
         return longer if _size(longer) <= ORDERS_PAGE_BYTES_MAX else page
 
-    async def _read_orders(self, email: str, before: str | None) -> GuestData:
-        """Return a page of the guests' orders with the address."""
-        search = FindOrders(buyer=email, before=before)
+    async def _search(self, search: FindOrders) -> CustomerData:
+        """Return a page of the customer's own orders among those of a search."""
         found = await self._fetch(FIND_ORDERS, search)
         orders: list[Order] = []
         documents: list[Document] = []
         reviews: list[OwnProductReview] = []
         cursor, bytes_left = found.next or _ALL_WITHDRAWALS, ORDERS_PAGE_BYTES_MAX
         for order in found.orders:
-            if not is_guest_with(order.user, order.contact, email):
+            if not self._is_own_order(order):
                 continue
             of_order = await self._read_documents(order)
             written = await self._read_reviews(order)
@@ -124,22 +114,17 @@ class GuestExport:
                 cursor = _reviews_cursor(order)
                 break
             reviews += written.reviews
-        return GuestData(
+        return CustomerData(
             tuple(orders), cursor, tuple(documents), product_reviews=tuple(reviews)
         )
 
-    async def _continue_reviews(self, order_id: str, after: str | None) -> GuestData:
+    async def _continue_reviews(self, order_id: str, after: str | None) -> CustomerData:
         """Return a page that has nothing but reviews of one order."""
-        args = self._args
         order = await self._fetch(GET_ORDER, GetOrderArgs(order_id))
-        if isinstance(args, ExportOrderArgs):
-            is_own, following = order.id == args.order, _ALL_WITHDRAWALS
-        else:
-            is_own = is_guest_with(order.user, order.contact, args.email)
-            following = str(OrderPosition.of(order))
+        is_own, following = self._is_own_order(order), self._cursor_after(order)
         written = await self._read_reviews(order, after) if is_own else OrderReviews(())
         cursor = _reviews_cursor(order, written.next) if written.next else following
-        return GuestData((), cursor, product_reviews=written.reviews)
+        return CustomerData((), cursor, product_reviews=written.reviews)
 
     async def _read_reviews(
         self, order: Order, after: str | None = None
@@ -159,30 +144,94 @@ class GuestExport:
             for each in order.documents or ()
         )
 
-    def _is_own(self, withdrawal: Withdrawal) -> bool:
-        if isinstance(self._args, ExportOrderArgs):
-            # An unverified statement may come from a stranger who mistyped a number.
-            return withdrawal.verified and withdrawal.order == self._args.order
-        return is_same_address(withdrawal.email, self._args.email)
-
-    async def _add_withdrawals(self, page: GuestData) -> GuestData:
-        """Add the next statements that come from the address, or name the order."""
+    async def _add_withdrawals(self, page: CustomerData) -> CustomerData:
+        """Add the customer's own statements among the next few."""
         args = ListWithdrawalsArgs(limit=WITHDRAWALS_PER_PAGE_MAX, before=page.next)
         found = await self._fetch(LIST_WITHDRAWALS, args)
         if found.missing_shards:
             raise ApiError(
                 "unavailable", "Part of the shop is not responding. Try again later."
             )
+        are_own = await gather(map(self._is_own_withdrawal, found.withdrawals))
         own = [
             replace(each, resolved_by=None, internal_note=None)
-            for each in found.withdrawals
-            if self._is_own(each)
+            for each in compress(found.withdrawals, are_own)
         ]
         return replace(page, withdrawals=tuple(own), next=found.next)
 
     async def _fetch(self, call: Call[A, T], args: A) -> T:
         response = await self._routes.call(call, args, self._context)
         return call.decode_response(msgspec.json.encode(response))
+
+
+class GuestExport(Export):
+    """Exports the guests' orders and the withdrawals that have one email address."""
+
+    def __init__(
+        self, routes: Routes, context: RequestContext[ExportGuestArgs]
+    ) -> None:
+        super().__init__(routes, context)
+        self._email = context.args.email
+
+    async def read_page(self) -> GuestData:
+        page, record = await self._read_lists(), None
+        if self._before is None:
+            forwarder, deadline = self._routes.forwarder, self._context.deadline
+            record = await read_unsubscribe(forwarder, self._email, deadline)
+        return GuestData(**asdict(page), unsubscribe=record)
+
+    @override
+    async def _read_orders(self) -> CustomerData:
+        return await self._search(FindOrders(buyer=self._email, before=self._before))
+
+    @override
+    def _is_own_order(self, order: Order) -> bool:
+        return is_guest_with(order.user, order.contact, self._email)
+
+    @override
+    async def _is_own_withdrawal(self, withdrawal: Withdrawal) -> bool:
+        return is_same_address(withdrawal.email, self._email)
+
+
+class OrderExport(Export):
+    """Exports one order, and the withdrawals that name it."""
+
+    def __init__(
+        self, routes: Routes, context: RequestContext[ExportOrderArgs]
+    ) -> None:
+        super().__init__(routes, context)
+        self._order = context.args.order
+
+    async def read_page(self) -> GuestData:
+        page, record = await self._read_lists(), None
+        if self._before is None:
+            forwarder, deadline = self._routes.forwarder, self._context.deadline
+            record = await read_order_unsubscribe(forwarder, page.orders[0], deadline)
+        return GuestData(**asdict(page), unsubscribe=record)
+
+    @override
+    async def _read_orders(self) -> CustomerData:
+        order = await self._fetch(GET_ORDER, GetOrderArgs(self._order))
+        documents = tuple(await self._read_documents(order))
+        page = CustomerData((for_download(order),), _ALL_WITHDRAWALS, documents)
+        written = await self._read_reviews(order)
+        is_full = _size([page, written]) > ORDERS_PAGE_BYTES_MAX
+        if written.next or (written.reviews and is_full):
+            return replace(page, next=_reviews_cursor(order))
+        return replace(page, product_reviews=written.reviews)
+
+    @override
+    def _is_own_order(self, order: Order) -> bool:
+        return order.id == self._order
+
+    @override
+    async def _is_own_withdrawal(self, withdrawal: Withdrawal) -> bool:
+        # An unverified statement may come from a stranger who mistyped a number.
+        return withdrawal.verified and withdrawal.order == self._order
+
+    @override
+    def _cursor_after(self, order: Order) -> str:
+        return _ALL_WITHDRAWALS
 
 
 def _reviews_cursor(order: Order, after: str = "") -> str:

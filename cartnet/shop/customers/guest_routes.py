@@ -1,4 +1,4 @@
-"""A balancer's routes for a guest's data, which can be on any shard."""
+"""A balancer's routes for a customer's data, which can be on any shard."""
 
 from __future__ import annotations
 
@@ -9,10 +9,12 @@ import msgspec
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers import calls
+from cartnet.shop.customers.account_export import AccountExport
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
-from cartnet.shop.customers.guest_export import GuestExport
-from cartnet.shop.customers.results import ErasedOrders, GuestData
+from cartnet.shop.customers.guest_export import GuestExport, OrderExport
+from cartnet.shop.customers.results import AccountData, ErasedOrders, GuestData
 from cartnet.shop.orders.calls import GET_ORDER, GetOrderArgs
+from cartnet.shop.sessions.users import FORBIDDEN
 from cartnet.shop.unsubscribes.results import FoundUnsubscribe
 from cartnet.shop.unsubscribes.sweep import erase_unsubscribe, read_order_unsubscribe
 
@@ -26,20 +28,30 @@ T = TypeVar("T")
 
 
 class GuestRoutes:
-    """Exports and erases a guest's data. Both fail unless every shard responds."""
+    """Exports a customer's data, and erases a guest's. Both need every shard."""
 
     def __init__(self, routes: Routes, ids: ShardIds) -> None:
         self._routes = routes
         self._ids = ids
         routes.add(calls.EXPORT_GUEST, self._export)
         routes.add(calls.ERASE_GUEST, self._erase)
-        routes.add(calls.EXPORT_ORDER, self._export)
+        routes.add(calls.EXPORT_ACCOUNT, self._export_account)
+        routes.add(calls.EXPORT_ORDER, self._export_order)
         routes.add(calls.ERASE_ORDER, self._erase_order)
         routes.add(calls.GET_ORDER_UNSUBSCRIBE, self._get_unsubscribe)
 
     async def _export(self, context: RequestContext) -> GuestData:
         await self._routes.require_right(context)
         return await GuestExport(self._routes, context).read_page()
+
+    async def _export_account(self, context: RequestContext) -> AccountData:
+        if "orders" not in (await self._routes.require_right(context)).rights:
+            FORBIDDEN.raise_()
+        return await AccountExport(self._routes, context).read_page()
+
+    async def _export_order(self, context: RequestContext) -> GuestData:
+        await self._routes.require_right(context)
+        return await OrderExport(self._routes, context).read_page()
 
     async def _get_unsubscribe(
         self, context: RequestContext[calls.OrderDataArgs]

@@ -54,3 +54,11 @@ def record(tables: Tables, kind: Kind, name: str, created_at: int, now: int) -> 
         )
         earlier = tables.get(RevocationRow, key)
         tables.put(RevocationRow(*key, max(at, earlier.at + 1) if earlier else at))
+
+
+def checksum(tables: Tables) -> int:
+    """Return a number that changes with every revocation or erasure."""
+    if not old_rules.RECORDED_REVOCATIONS.is_available(group.version(tables)):
+        return 0
+    tables.cursor.execute("SELECT COALESCE(SUM(at), 0) FROM revocations")
+    return int(tables.cursor.fetchone()[0])

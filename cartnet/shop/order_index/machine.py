@@ -13,6 +13,7 @@ from cartnet.replication.objects.layout import Since, stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
+from cartnet.shop.orders import erased_references
 from cartnet.shop.orders.contacts import fold_term
 from cartnet.shop.orders.swap_history.reads import decode_swaps, done_swaps
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
@@ -74,6 +75,8 @@ def _index(tables: Tables, index: int, now: int, command: IndexOrders) -> None:
             continue  # PostgreSQL has been restored since the read.
         if order.changes + order.documents == entry.seen:
             # An erasure does not count as a change.
+            if order.contact is None and _has_erased_term(tables, entry):
+                continue
             email = None if order.contact is None else entry.email
             tables.put(
                 replace(order, buyer_email=email, lookup_revision=entry.revision)
@@ -93,6 +96,14 @@ def _index(tables: Tables, index: int, now: int, command: IndexOrders) -> None:
             store(LookupRow(*row))
 
 
+def _has_erased_term(tables: Tables, entry: IndexEntry) -> bool:
+    """Return whether an order's payment reference was erased after it had been read."""
+    payment = tables.get(PaymentRow, entry.order_index)
+    if payment is None or not erased_references.is_erased(payment.reference):
+        return False
+    return payment.reference not in entry.terms
+
+
 def _index_swapped(tables: Tables, order: OrderRow, terms: list[str]) -> None:
     """Store a swapped order's lookups, and delete those of the items that have left."""
     assert order.placed_at is not None, "only placed orders are swapped"
@@ -102,6 +113,17 @@ def _index_swapped(tables: Tables, order: OrderRow, terms: list[str]) -> None:
             tables.remove(LookupRow(fold_term(each.item), *key))
     for term in terms:
         tables.put(LookupRow(term, *key))
+
+
+def remove_lookup(tables: Tables, order: OrderRow, value: str) -> None:
+    """Stop a value from finding a placed order, and have the order indexed again."""
+    assert order.placed_at is not None, "only placed orders are indexed"
+    tables.put(replace(order, lookup_revision=0))
+    # On PostgreSQL, this waits for an indexer that is adding the lookup just now.
+    tables.flush()
+    term = fold_term(value)
+    if term != fold_term(order.lines[0].item):  # `_index` relies on that lookup.
+        tables.remove(LookupRow(term, order.placed_at, order.log_index))
 
 
 SHARD: Final = Part((LookupRow,), (_index,))

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.orders import erased_references
 from cartnet.shop.orders.calls import CONFIRM_PAYMENT, GET_ORDER
 from cartnet.shop.payments import calls
 from cartnet.shop.payments.results import PaymentState, UnmatchedPayments
@@ -224,7 +225,9 @@ class PaymentRecords:
 
 
 def is_paid_by(order: Order, reference: str) -> bool:
-    return order.payment is not None and order.payment.reference == reference
+    if order.payment is None:
+        return False
+    return erased_references.matches(order.id, order.payment.reference, reference)
 
 
 def _mismatch(payment: Payment, order: Order | None) -> calls.UnmatchedReason | None:

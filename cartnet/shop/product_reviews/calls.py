@@ -8,9 +8,10 @@ from msgspec import Meta
 
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
-from cartnet.shop.api.arguments import list_of
+from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, ItemId, LinkSecret, OrderId, SingleLine
+from cartnet.shop.machines import revocations
 from cartnet.shop.orders.rules import find_anonymised
 from cartnet.shop.product_reviews import queries
 from cartnet.shop.product_reviews.commands import (
@@ -19,6 +20,7 @@ from cartnet.shop.product_reviews.commands import (
 )
 from cartnet.shop.product_reviews.results import (
     AnonymisedOrders,
+    ErasureChecksum,
     FoundProductReviews,
     OrderedProducts,
     OrderReviews,
@@ -305,6 +307,15 @@ FIND_ANONYMISED_ORDERS: Final = Call(
     query=lambda tables, args: AnonymisedOrders(find_anonymised(tables, args.orders)),
 )
 
+GET_ERASURE_CHECKSUM: Final = Call(
+    "get_erasure_checksum",
+    NoArguments,
+    "replica",
+    response=ErasureChecksum,
+    group="shard",
+    query=lambda tables, _: ErasureChecksum(revocations.checksum(tables)),
+)
+
 CALLS: Final = (
     SUBMIT_PRODUCT_REVIEW,
     LIST_OWN_PRODUCT_REVIEWS,
@@ -316,4 +327,5 @@ CALLS: Final = (
     LIST_ORDERED_PRODUCTS,
     LIST_ORDER_REVIEWS,
     FIND_ANONYMISED_ORDERS,
+    GET_ERASURE_CHECKSUM,
 )

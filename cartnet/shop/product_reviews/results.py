@@ -146,3 +146,9 @@ class AnonymisedOrders(msgspec.Struct, frozen=True):
     """The ids of the orders whose customers have been erased."""
 
     orders: tuple[str, ...]
+
+
+class ErasureChecksum(msgspec.Struct, frozen=True):
+    """A number that changes whenever a shard erases an order."""
+
+    checksum: int

@@ -83,6 +83,7 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "note_order": {"order": "s1-1", "internal_note": "x"},
     "correct_order": {"order": "s1-1", "vat_id": "DE123456789"},
     "export_guest": {"email": "ann@example.com"},
+    "export_account": {"user": "ann"},
     "export_order": {"order": "s1-1"},
     "unsubscribe_customer": {"email": "ann@example.com"},
     "erase_order": {"order": "s1-1"},
@@ -133,6 +134,7 @@ class RightsTests(MarketCase):
                 # These need two rights.
                 is_allowed &= call.name not in ("export_guest", "find_buyers")
                 is_allowed &= call.name not in ("export_order", "rename_category")
+                is_allowed &= call.name != "export_account"
                 # These accept a second right instead.
                 is_allowed |= (call.name, right) in {
                     ("get_restore_review", "orders"),

@@ -198,6 +198,8 @@ def buy_as_guest(call: Client, shop: Bookshop) -> None:
     call("confirm_refund", id=order["id"])
     shop.run(2)
     call("export_guest", email=EMAIL)
+    shop.ask("create_account", username="zoe", password="correct horse")
+    call("export_account", user="zoe")
     call("export_order", id=order["id"])
     call("get_order_unsubscribe", id=order["id"])
     call("erase_guest", email=EMAIL)
