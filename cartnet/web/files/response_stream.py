@@ -29,6 +29,9 @@ DOWNLOAD_STALL_SECONDS_MAX: Final = 60.0
 DOWNLOAD_ENDING_SECONDS_MAX: Final = 3600.0
 """A client has this long to fetch the error at the end of an aborted download."""
 
+_TCP_NOTSENT_LOWAT: Final = 25
+"""Linux's number for this socket option. Portable builds of Python lack its name."""
+
 
 async def send_in_pieces(
     request: HttpRequest, read: Callable[[int], Awaitable[bytes]]
@@ -119,7 +122,7 @@ class ResponseStream:
         # The connection may be closed, use TLS, or not be a TCP connection.
         with suppress(AttributeError, OSError):
             handle = self._channel.transport.getHandle()
-            handle.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, size)
+            handle.setsockopt(socket.IPPROTO_TCP, _TCP_NOTSENT_LOWAT, size)
 
     def _on_finished(self, _: Failure | None) -> None:
         self._finished = True
