@@ -29,6 +29,7 @@ from cartnet.shop.withdrawals.results import (
     DiscardedWithdrawals,
     Matches,
     NamedOrders,
+    OrderWithdrawals,
     Outcome,
     TaskName,
     Tasks,
@@ -94,6 +95,17 @@ class ListWithdrawalsArgs(Arguments, frozen=True):
     before: WithdrawalsCursor | None = None
 
 
+class ListOrderWithdrawalsArgs(Arguments, frozen=True):
+    """Names the caller's own order.
+
+    :ivar access_key: The secret in the order's private link. Without it, the call needs
+        the session of the order's customer.
+    """
+
+    order: OrderId
+    access_key: LinkSecret | None = None
+
+
 class ResolveWithdrawalArgs(Arguments, frozen=True):
     withdrawal: Logged[WithdrawalId]
     internal_note: Note | None = None
@@ -132,6 +144,19 @@ LIST_WITHDRAWALS: Final = Call(
     is_large=True,
     group="shard",
     query=queries.list_page,
+)
+
+LIST_ORDER_WITHDRAWALS: Final = Call(
+    "list_order_withdrawals",
+    ListOrderWithdrawalsArgs,
+    "anyone",
+    f"List the {WITHDRAWALS_PER_PAGE_MAX} newest verified withdrawals of your own"
+    " order. A statement appears shortly after it has been received",
+    OrderWithdrawals,
+    http="POST /orders/{id=order}/withdrawals/list",
+    errors=("unauthenticated", "forbidden", "not_found"),
+    is_large=True,
+    group="router",
 )
 
 RESOLVE_WITHDRAWAL: Final = Call(
@@ -243,6 +268,7 @@ FINISH_WITHDRAWAL_TASK: Final = Call(
 CALLS: Final = (
     WITHDRAW,
     LIST_WITHDRAWALS,
+    LIST_ORDER_WITHDRAWALS,
     RESOLVE_WITHDRAWAL,
     DISCARD_WITHDRAWALS,
     STORE_WITHDRAWAL,

@@ -70,6 +70,31 @@ class Withdrawals(msgspec.Struct, frozen=True, omit_defaults=True):
     missing_shards: tuple[str, ...] = ()
 
 
+class OrderWithdrawal(WithdrawalReceipt, frozen=True, omit_defaults=True):
+    """A statement of withdrawal, as the customer of its order sees it.
+
+    :ivar resolved_at: The time at which staff dealt with it.
+    """
+
+    order: str
+    name: str
+    email: str
+    contract: str
+    text: str | None = None
+    acknowledged_at: int | None = None
+    resolved_at: int | None = None
+
+
+class OrderWithdrawals(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The verified withdrawals of one order, newest first.
+
+    :ivar missing_shards: The shards that did not respond, and may have further ones.
+    """
+
+    withdrawals: tuple[OrderWithdrawal, ...]
+    missing_shards: tuple[str, ...] = ()
+
+
 class DiscardedWithdrawals(msgspec.Struct, frozen=True):
     """The ids of the withdrawals that a call has deleted."""
 

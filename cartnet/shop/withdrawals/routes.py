@@ -13,12 +13,18 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.addresses.mail_addresses import mailbox_key
-from cartnet.shop.api.sender import send_raw
+from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
-from cartnet.shop.orders.calls import VIEW_ORDER, ViewOrderArgs
+from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, GetOrderArgs, ViewOrderArgs
 from cartnet.shop.withdrawals import calls
 from cartnet.shop.withdrawals.queries import to_page
-from cartnet.shop.withdrawals.results import DiscardedWithdrawals, Withdrawals
+from cartnet.shop.withdrawals.results import (
+    DiscardedWithdrawals,
+    OrderWithdrawal,
+    OrderWithdrawals,
+    Withdrawal,
+    Withdrawals,
+)
 from cartnet.shop.withdrawals.rules import UNKNOWN
 
 if TYPE_CHECKING:
@@ -62,6 +68,7 @@ class WithdrawalRoutes:
             for most in (WITHDRAWALS_MAILED_PER_HOUR_MAX, WITHDRAWALS_PER_HOUR_MAX)
         )
         routes.add(calls.WITHDRAW, self._withdraw)
+        routes.add(calls.LIST_ORDER_WITHDRAWALS, self._list_of_order)
         routes.add(calls.LIST_WITHDRAWALS, self._list)
         routes.add(calls.RESOLVE_WITHDRAWAL, self._resolve)
         routes.add(calls.DISCARD_WITHDRAWALS, self._discard)
@@ -146,14 +153,50 @@ class WithdrawalRoutes:
             return False
         return True
 
+    async def _list_of_order(
+        self, context: RequestContext[calls.ListOrderWithdrawalsArgs]
+    ) -> OrderWithdrawals:
+        """List an order's verified withdrawals to a caller who may read the order."""
+        order, access_key = context.args.order, context.args.access_key
+        if access_key is None:
+            await self._routes.call(GET_ORDER, GetOrderArgs(order), context)
+        else:
+            link = ViewOrderArgs(order, access_key)
+            await self._routes.call(VIEW_ORDER, link, context)
+        verified: dict[str, Withdrawal] = {}
+        missing: set[str] = set()
+        args = calls.ListWithdrawalsArgs(order=order)
+        # Strangers' statements may fill whole pages.
+        while len(verified) < args.limit:
+            page = await self._merge_pages(args, context)
+            verified |= {each.id: each for each in page.withdrawals if each.verified}
+            missing.update(page.missing_shards)
+            if page.next is None:
+                break
+            args = replace(args, before=page.next)
+        shown = [
+            msgspec.convert(each, OrderWithdrawal, from_attributes=True)
+            for each in verified.values()
+        ]
+        return OrderWithdrawals(tuple(shown[: args.limit]), tuple(sorted(missing)))
+
     # --- Staff -----------------------------------------------------------------------
 
     async def _list(
         self, context: RequestContext[calls.ListWithdrawalsArgs]
     ) -> Withdrawals:
         await self._routes.require_right(context)
+        return await self._merge_pages(context.args, context)
+
+    async def _merge_pages(
+        self, args: calls.ListWithdrawalsArgs, context: RequestContext
+    ) -> Withdrawals:
+        """Return a page of the withdrawals of all shards that respond."""
         shards = await self._forwarder.shards.all(context.deadline)
-        results = await gather(self._list_shard(shard, context) for shard in shards)
+        deadline = self._halfway(context)
+        results = await gather(
+            self._list_shard(each, args, deadline) for each in shards
+        )
         pages = [page for page in results if page is not None]
         if not pages:
             raise ApiError("unavailable", "No shard is responding. Try again later.")
@@ -164,26 +207,21 @@ class WithdrawalRoutes:
         # Several shards may have stored the same statement. Keep its earliest copy.
         earliest = {each.id: each for each in reversed(found)}
         unique = [each for each in reversed(found) if earliest[each.id] is each]
-        limit = context.args.limit
+        limit = args.limit
         has_more = len(unique) > limit or any(page.next for page in pages)
         missing = [s.group.name for s, r in zip(shards, results, strict=True) if not r]
         merged = to_page(unique[:limit], has_more=has_more)
         return replace(merged, missing_shards=tuple(missing))
 
     async def _list_shard(
-        self, shard: Client, context: RequestContext[calls.ListWithdrawalsArgs]
+        self, shard: Client, args: calls.ListWithdrawalsArgs, deadline: float
     ) -> Withdrawals | None:
         """Return a page of a shard's withdrawals, or None if it cannot list them."""
+        call = calls.LIST_WITHDRAWALS.bind(args)
         try:
-            page = await shard.call(
-                calls.LIST_WITHDRAWALS.name,
-                context.request.args,
-                resend=True,
-                deadline=self._halfway(context),
-            )
+            return await send(shard.call, call, resend=True, deadline=deadline)
         except ApiError:
             return None
-        return calls.LIST_WITHDRAWALS.decode_response(page)
 
     async def _resolve(
         self, context: RequestContext[calls.ResolveWithdrawalArgs]

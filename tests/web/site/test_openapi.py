@@ -71,6 +71,7 @@ BODIES: dict[str, Any] = {
     "put_redirects": {"redirects": [{"source": "/a", "target": "/"}]},
     "submit_product_review": {"item": "A", "rating": 1},
     "list_own_product_reviews": {},
+    "list_order_withdrawals": {},
     "get_product_ratings": {"items": ["A"]},
     "change_product_review": {"reply": "Thank you."},
     "remove_redirect": {"source": "/a"},
@@ -127,6 +128,7 @@ BODIES: dict[str, Any] = {
 TAKE_SESSION_OR_ACCESS_KEY = {
     *("start_payment", "check_payment", "get_document", "download_document"),
     *("get_transfer_qr", "submit_product_review", "list_own_product_reviews"),
+    "list_order_withdrawals",
 }
 NOT_BY_HTTP = {
     *("watch_inventory", "watch_cart", "watch_cluster", "cancel", "get_log"),

@@ -273,6 +273,8 @@ def handle_withdrawals(call: Client, shop: Bookshop) -> None:
     real = call("withdraw", name="Ada", email=EMAIL, contract="a mug")
     junk = call("withdraw", name="Bob", email=EMAIL, contract="junk")
     call("list_withdrawals")
+    order = shop.buy()
+    call("list_order_withdrawals", id=order["id"], access_key=order["access_key"])
     call("resolve_withdrawal", id=real["id"])
     call("discard_withdrawals", withdrawals=[junk["id"]])
 
