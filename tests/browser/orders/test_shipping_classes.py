@@ -145,34 +145,46 @@ def open_copy(browsers, shop, *lines):
     return open_page(browsers, shop, f"new-order?copy={order}", PHONE)
 
 
-def test_a_copy_offers_to_adjust_its_discount_to_a_new_quantity(browsers, shop):
-    page = open_copy(browsers, shop, {"item": "RUG", "quantity": 2, "discount": 1600})
-    warning = page.get_by_text("The discount of €16.00 is still that for 2 units")
-    expect(create_button(page, "149.00")).to_be_visible()
-    expect(warning).to_be_hidden()
+def test_a_copys_discount_and_shipping_follow_its_quantity(browsers, shop):
+    shop.put_item("CUP", "Cup", 1050)
+    lines = [{"item": "CUP", "quantity": 10, "discount": 1050}]
+    order = place(shop, None, lines=lines, shipping_price=0)
+    page = open_page(browsers, shop, f"new-order?copy={order}", PHONE)
+    quantity = page.get_by_label("Quantity", exact=True)
+    expect(create_button(page, "94.50")).to_be_visible()
 
-    page.get_by_label("Quantity", exact=True).fill("1")
-    expect(warning).to_be_visible()
+    quantity.fill("2")
+    expect(create_button(page, "23.90")).to_be_visible()
+    quantity.fill("10")
+    expect(create_button(page, "94.50")).to_be_visible()
+    quantity.fill("2")
     expect_to_fit(page)
-    page.get_by_role("button", name="Change it to €8.00").click()
+    create_button(page, "23.90").click()
 
-    expect(create_button(page, "77.00")).to_be_visible()
-    expect(warning).to_be_hidden()
+    page.wait_for_url("**#orders/*")
+    created = shop.operator.call("get_order", {"order": page.url.split("/")[-1]})
+    assert (created["total"], created["shipping"]) == (2390, 500)
 
 
-def test_a_copy_offers_to_adjust_its_shipping_price_to_other_goods(browsers, shop):
+def test_a_copy_keeps_the_amounts_that_staff_type(browsers, shop):
+    page = open_copy(browsers, shop, {"item": "RUG", "quantity": 2, "discount": 1600})
+    expect(create_button(page, "149.00")).to_be_visible()
+
+    page.get_by_label("Line discount").fill("10")
+    page.get_by_label("Shipping price").fill("1")
+    page.get_by_label("Quantity", exact=True).fill("1")
+
+    expect(create_button(page, "71.00")).to_be_visible()
+
+
+def test_a_copy_with_other_goods_gets_their_shipping_price(browsers, shop):
     lines = [{"item": item, "quantity": 1} for item in ("RUG", "CHAIR")]
     page = open_copy(browsers, shop, *lines)
-    warning = page.get_by_text("The shipping price of €17.00 is still the original's")
     expect(create_button(page, "177.00")).to_be_visible()
-    expect(warning).to_be_hidden()
 
     page.get_by_role("button", name="Remove Chair").click()
-    expect(warning).to_be_visible()
-    page.get_by_role("button", name="Change it to €5.00").click()
 
     expect(create_button(page, "85.00")).to_be_visible()
-    expect(warning).to_be_hidden()
 
 
 def exchange_rug(browsers, shop, name):

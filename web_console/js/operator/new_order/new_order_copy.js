@@ -10,7 +10,6 @@ import { listUnits } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { formatList } from "../widgets/words.js";
-import { FieldWarning } from "./field_warning.js";
 
 /**
  * The arguments of `create_order` in a copy, which the API's schema leaves open.
@@ -26,9 +25,7 @@ export class OrderCopy {
   element = h("div", { class: "stack new-copy" }, this.status);
   /** @type {{ copied_from?: string, replaces?: boolean }} Further arguments of `create_order`. */
   link = {};
-  /** The warning about the shipping price, which the form shows beside that field. */
-  warning = new FieldWarning();
-  /** @type {{ price: number, parcel: string } | null} The copied price, and what it paid for. */
+  /** @type {{ price: number, parcel: string } | null} The copied price, until staff type one. */
   #shipping = null;
 
   constructor(/** @type {import("./new_order_form.js").OrderForm} */ form) {
@@ -67,6 +64,9 @@ export class OrderCopy {
     terms.show({ payment_method: order.payment_method?.id, ...given });
     if (given.shipping_price !== undefined)
       this.#shipping = { price: given.shipping_price, parcel: this.#describeParcel() };
+    terms.price.input.addEventListener("input", () => {
+      this.#shipping = null;
+    });
     this.link = { copied_from, replaces: given.replaces || undefined };
     this.name = `order ${orderName(order)}`;
     this.total = other ? undefined : formatMoney(copy.original_total, order);
@@ -85,9 +85,11 @@ export class OrderCopy {
     }
   }
 
-  /** Show or remove the warning about the shipping price. */
+  /** Keep the original's shipping price only for the same parcel. The quote prices any other. */
   draw() {
-    this.warning.show(this.#checkShippingPrice());
+    if (!this.#shipping) return;
+    const { price, parcel } = this.#shipping;
+    this.form.terms.price.showValue(parcel === this.#describeParcel() ? price : undefined);
   }
 
   /** Return a text that changes whenever the goods or the shipping method do. */
@@ -95,26 +97,6 @@ export class OrderCopy {
     const { lines, terms } = this.form;
     const units = [...lines.rows].map(([id, { quantity }]) => [id, quantity.value]);
     return JSON.stringify([terms.wanted, units]);
-  }
-
-  /** Return a problem if the original's shipping price is kept for a parcel that costs otherwise. */
-  #checkShippingPrice() {
-    const { terms, quote } = this.form;
-    const copied = this.#shipping;
-    if (!copied || terms.price.element.hidden || terms.price.value !== copied.price) return null;
-    if (this.#describeParcel() === copied.parcel) return null;
-    const option = quote?.shipping_options.find(({ id }) => id === quote.shipping_method);
-    if (!option || option.price === copied.price) return null;
-    const apply = () => {
-      terms.price.showValue(undefined);
-      terms.price.input.focus();
-      this.form.update();
-    };
-    return {
-      title: `The shipping price of ${formatMoney(copied.price)} is still the original's`,
-      text: `For these products, “${option.name}” costs ${formatMoney(option.price)} today.`,
-      remedy: { label: `Change it to ${formatMoney(option.price)}`, apply },
-    };
   }
 
   /** Create a notice that says why the original cannot be replaced, and offers a plain copy. */
@@ -139,7 +121,6 @@ export class OrderCopy {
           continue;
         }
         row.quantity.showValue(line.quantity);
-        row.showAmounts(row.price.value, row.discount.value && line.discount);
         if (line.texts) row.texts.showValue(line.texts);
       }
       this.total = undefined;

@@ -52,9 +52,14 @@ export class OrderForm {
     this.terms = new OrderTerms(context);
     const { lines, buyer, terms } = this;
     const shipping = fieldRow(terms.method, terms.price);
-    const warnings = [this.copy.warning.element, this.addition.warning.element];
     const accept = this.addition.accept.element;
-    this.delivery = card("Delivery", buyer.address, shipping, warnings, accept);
+    this.delivery = card(
+      "Delivery",
+      buyer.address,
+      shipping,
+      this.addition.warning.element,
+      accept,
+    );
     const products = card("Products", lines.search.element, lines.list);
     products.firstChild.append(terms.handedOver.element);
     const cards = [products, card("Customer", buyer.content, this.invoice), this.delivery];

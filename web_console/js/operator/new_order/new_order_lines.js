@@ -5,7 +5,7 @@ import { QUANTITY_MAX, STOCK_MAX } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
 import { api } from "../../lib/api.js";
 import { h, icon, setText } from "../../lib/dom.js";
-import { formatAmount, formatInteger, formatMoney, plural } from "../../lib/format.js";
+import { formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import {
   describeItem,
@@ -20,7 +20,6 @@ import { combobox } from "../widgets/combobox.js";
 import { integerField, moneyField, reportEdit } from "../widgets/fields.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
-import { FieldWarning } from "./field_warning.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 /** @typedef {Api.Item | Api.Product} Item */
@@ -129,19 +128,22 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
   const fields = h("div", { role: "group", "aria-label": name }, quantity.element);
   fields.append(price.element, amount, discount.element);
   const texts = new LineTexts(item, quantity);
-  const warning = new FieldWarning();
-  /** The discount that a copy has filled in, and the quantity that it is for. */
-  let copied = { amount: 0, units: 0 };
+  /** @type {{ amount: number, units: number } | null} A copied discount, until staff type one. */
+  let copied = null;
+  discount.input.addEventListener("input", () => {
+    copied = null;
+  });
   const element = h(
     "li",
     {},
     describeItem(item, [shortage, recount]),
     fields,
     button,
-    warning.element,
     texts.element,
   );
   const draw = () => {
+    if (copied && quantity.value)
+      discount.showValue(Math.round((copied.amount * quantity.value) / copied.units));
     const stock = item.stock
       ? `Only ${formatInteger(item.stock)} ${stockWords(item)}`
       : "Out of stock";
@@ -150,30 +152,12 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
     less.ariaDisabled = String(quantity.value === 1);
     price.input.placeholder = formatAmount(item.price);
     setText(amount, formatMoney((price.value ?? item.price) * (quantity.value ?? 0)));
-    warning.show(checkDiscount());
-  };
-  /** Return a problem if the quantity has changed, but the copied discount has not. */
-  const checkDiscount = () => {
-    if (!copied.amount || discount.value !== copied.amount || !quantity.value) return null;
-    const share = Math.round((copied.amount * quantity.value) / copied.units);
-    if (share === copied.amount) return null;
-    const apply = () => {
-      showAmounts(price.value, share);
-      quantity.input.focus();
-      reportEdit(element);
-    };
-    const amountOff = formatMoney(copied.amount);
-    return {
-      title: `The discount of ${amountOff} is still that for ${plural(copied.units, "unit")}`,
-      text: `At the same rate, it is ${formatMoney(share)} for ${plural(quantity.value, "unit")}.`,
-      remedy: { label: `Change it to ${formatMoney(share)}`, apply },
-    };
   };
   const showAmounts = (/** @type {number | null} */ unitPrice, /** @type {number} */ amountOff) => {
     price.showValue(unitPrice);
     discount.showValue(amountOff || undefined);
     discount.element.hidden = !amountOff;
-    copied = { amount: amountOff, units: quantity.value };
+    copied = amountOff ? { amount: amountOff, units: quantity.value } : null;
   };
   return { item, quantity, price, discount, texts, element, draw, showAmounts };
 }
