@@ -74,6 +74,19 @@ def test_confirmation_still_has_the_total_after_a_refund(shop):
     assert "€24.80  Total" in mail_about(shop, order).text
 
 
+def test_confirmation_lists_each_refund(shop):
+    order = shop.pay(shop.buy(units={"mug": 3}))
+    paid = shop.refund(order, lines=[MUG])["refunds"][0]
+    shop.staff("confirm_refund", order=order["id"], refund=paid["id"])
+    shop.refund(order, lines=[{**MUG, "quantity": 2}])
+
+    resend(shop, order)
+
+    text = mail_about(shop, order).text
+    assert "We have refunded €19.90 to you." in text
+    assert "We will refund €39.80 to you." in text
+
+
 def test_order_that_was_entered_without_a_mail_gets_one(shop):
     order = enter(shop, PHONE_ORDER, notify=False)
 

@@ -28,6 +28,7 @@ from cartnet.shop.notifications.mails.order_parts import (
     order_summary,
     preorder_notice,
 )
+from cartnet.shop.notifications.mails.refund_mails import list_refunds
 from cartnet.shop.notifications.mails.time_notice import time_notice
 
 if TYPE_CHECKING:
@@ -68,6 +69,7 @@ def customer_mail(
             *(time_notice(shop, order) if announcement.has_address else ()),
             *_paragraphs(announcement.kind and getattr(owner_texts, announcement.kind)),
             order_summary(shop, order, with_texts=with_texts),
+            *(list_refunds(shop, order) if is_resent(order) else ()),
             *(_shipping_address(order) if announcement.has_address else ()),
             *(_contact_details(order) if announcement.has_address else ()),
             *shop_link(shop, _("View your order"), order_path(order)),

@@ -40,19 +40,29 @@ def partial_refund(shop: SettingsCache, order: Order) -> Announcement | None:
     is_new = len(before) == len(earlier)
     if not (is_new or (refund.status == "done" and is_disputed_after(before))):
         return None
+    return Announcement(
+        _("Your refund for order %(number)s"),
+        [*_describe(shop, order, refund), *staff_note(order)],
+        kind="refunded",
+    )
+
+
+def list_refunds(shop: SettingsCache, order: Order) -> Iterator[Block]:
+    """Describe each refund of an order, except those that a dispute concerns."""
+    for refund in order.refunds:
+        if refund.amount and not refund.disputed:
+            yield from _describe(shop, order, refund)
+
+
+def _describe(shop: SettingsCache, order: Order, refund: Refund) -> Iterator[Block]:
+    """Yield a refund's amount and state, and the table of its parts."""
     if refund.status == "done":
         announcement = _("We have refunded %(amount)s to you.")
     else:
         announcement = _("We will refund %(amount)s to you.")
-    amount = format_amount(shop, order, refund.amount)
-    blocks: list[Block] = [announcement % {"amount": amount}]
+    yield announcement % {"amount": format_amount(shop, order, refund.amount)}
     if refund.lines or refund.shipping:
-        blocks.append(Table(refund_rows(order, refund, order_currency(shop, order))))
-    return Announcement(
-        _("Your refund for order %(number)s"),
-        [*blocks, *staff_note(order)],
-        kind="refunded",
-    )
+        yield Table(refund_rows(order, refund, order_currency(shop, order)))
 
 
 def cancellation_reason(order: Order) -> Iterator[str]:
