@@ -73,9 +73,10 @@ report instead.
 :column Refunded, Refunded tax: The sums of the order's refunds, whatever their status.
 :column Refunds due: The part of ``Refunded`` that you still have to send.
 :column Rate 1, Net 1, Tax 1, Refunded net 1, Refunded tax 1: The order's highest tax
-    rate, and the amounts invoiced and refunded at that rate. The columns repeat up to
-    ``Rate 4``, whose amounts also include any further rates. The amounts are 0 for an
-    order that was cancelled without a credit note, such as one that was never paid.
+    rate, and the amounts ordered and refunded at that rate, even if the order has no
+    invoice yet. The columns repeat up to ``Rate 4``, whose amounts also include any
+    further rates. The amounts are 0 for an order that was cancelled without a credit
+    note, such as one that was never paid.
 :column Test payment: ``yes`` for a test order, and for an order that was paid in
     Stripe's test mode.
 :column Payment moved to: The number of the order that got this order's payment. No

@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import re
 from collections.abc import Iterator, Mapping
+from datetime import date, timedelta
 from typing import Any
 
 import pytest
@@ -361,6 +362,11 @@ def test_order_export(browsers: Browsers, shop: ShopHelper) -> None:
     in_more_menu(page, "Export").click()
     modal = dialog(page, "Export orders")
     assert violations(page) == []
+    today = date.fromisoformat(modal.get_by_label("To", exact=True).input_value())
+    last_day = today - timedelta(days=today.day)
+    modal.get_by_role("button", name="Last month").click()
+    expect(modal.get_by_label("From")).to_have_value(str(last_day.replace(day=1)))
+    expect(modal.get_by_label("To", exact=True)).to_have_value(str(last_day))
     modal.get_by_role("button", name="This month").click()
     modal.get_by_label("Column separator").select_option("Semicolon")
     with page.expect_download() as download:

@@ -29,10 +29,13 @@ const DAY_MS = 24 * 3600 * 1000;
 /** Open the export dialog, with the order filter `filter` preselected. */
 export function exportOrders(shop, filter) {
   const today = shop.formatDay(new Date());
+  const monthsStart = `${today.slice(0, 8)}01`;
+  const lastMonthsEnd = new Date(Date.parse(monthsStart) - DAY_MS).toISOString().slice(0, 10);
   const days = {
     Today: [today, today],
     Yesterday: Array(2).fill(shop.formatDay(new Date(Date.now() - DAY_MS))),
-    "This month": [`${today.slice(0, 8)}01`, today],
+    "This month": [monthsStart, today],
+    "Last month": [`${lastMonthsEnd.slice(0, 8)}01`, lastMonthsEnd],
     "This year": [`${today.slice(0, 5)}01-01`, today],
   };
   const [since, until] = ["From", "To"].map(
