@@ -90,6 +90,12 @@ while it waits for a pre-order, or if it was swapped or released after a given t
 ``_WAS_WAITING`` finds only orders that began as pre-orders.
 """
 
+_HAS_STEP: Final = (
+    "log_index IN (SELECT log_index FROM order_steps)"
+    " OR log_index IN (SELECT source FROM order_steps)"
+)
+"""The SQL condition for the orders between which a change is still being passed on."""
+
 _KINDS_WITH_REFERENCE: Final = ("paid", "settled", MOVED, RELEASED, *EVENT_KINDS)
 """The kinds of event whose note identifies a payment, order, holder or dispute."""
 
@@ -134,13 +140,16 @@ def open_orders(
         reasons.append(_WAS_WAITING)
     if old_rules.ORDER_CHANGES.is_available(group.version(tables)):
         reasons.append(_IS_SWAPPED)
+    times = [now - OPEN_ORDER_SECONDS_MAX] * len(reasons)
+    if old_rules.ORDER_STEPS.is_available(group.version(tables)):
+        reasons.append(_HAS_STEP)
     return tables.select(
         OrderRow,
         f"{column} = ? AND log_index > ? AND ({' OR '.join(reasons)})"
         " ORDER BY log_index LIMIT ?",
         value,
         after,
-        *[now - OPEN_ORDER_SECONDS_MAX] * len(reasons),
+        *times,
         OPEN_ORDERS_LISTED_MAX,
     )
 

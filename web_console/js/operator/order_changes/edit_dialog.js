@@ -91,7 +91,7 @@ function listWishes(order, done, context) {
   const replace = {
     label: "Remove an item, or change the total",
     hint: "Nothing is paid yet, so cancel this order, and change the copy that then opens.",
-    start: () => cancel?.run(copy, context),
+    start: () => cancel?.run(copy, { ...context, isReplacing: true }),
   };
   const isUnpaid = order.status === "unpaid" ? !order.clearing : awaitsPaymentOnDelivery(order);
   return [
@@ -109,10 +109,12 @@ function explainNoRefund(/** @type {Account} */ account) {
 
 /** Go to the form of an addition. All additions belong to the first order of their parcel. */
 function openAdditionForm(
-  /** @type {Api.Order} */ { id, staff_entry: entry },
+  /** @type {Api.Order} */ { id, added_to: firstId, staff_entry: entry },
   /** @type {Api.RequestedLine[]} */ lines = [],
 ) {
-  const query = new URLSearchParams({ add: (entry?.ships_with && entry.copied_from) || id });
+  const query = new URLSearchParams({
+    add: firstId || (entry?.ships_with && entry.copied_from) || id,
+  });
   if (lines.length > 0) query.set("lines", JSON.stringify(lines));
   location.assign(`#new-order?${query}`);
 }

@@ -36,19 +36,28 @@ export function listUnits(units, lines = []) {
  * @param {Api.Order} order @param {Api.Order} [original] undefined unless it has been loaded
  */
 export function copiesNotice(order, original) {
-  const rows = (order.copies ?? []).map((copy) => {
+  const copies = order.copies ?? [];
+  const rows = copies.map((copy) => {
     const link = [orderLink(copy), copy.status !== "placed" && ` (${copy.status})`];
     if (copy.returned) return [`${listUnits(copy.returned, order.lines)} exchanged in `, link];
     if (copy.ships_with) return ["Items were added in ", link];
     return [copy.replaces ? "Replaced by " : "Copied to ", link];
   });
+  // An addition that was adopted, or that replaces another, is a copy of some other order.
+  const others = (order.additions ?? []).filter(({ id }) => !copies.some((copy) => copy.id === id));
+  rows.push(...others.map((addition) => ["Items were added in ", orderLink(addition)]));
   const { copied_from: id, replaces, returned, ships_with: isAddition } = order.staff_entry ?? {};
-  if (id) {
+  const firstId = order.added_to ?? (isAddition && id);
+  if (id && id !== firstId) {
     const link = original ? orderLink(original) : orderLink({ id }, "an earlier order");
     if (returned) rows.unshift([`Exchange for ${listUnits(returned, original?.lines)} of `, link]);
-    else if (isAddition) rows.unshift(["Addition to ", link]);
     else rows.unshift([replaces ? "Replaces " : "Copy of ", link]);
   }
+  if (firstId)
+    rows.unshift([
+      "Addition to ",
+      orderLink({ id: firstId, number: order.addition_to ?? original?.number }),
+    ]);
   const items = rows.map((row) => h("li", {}, row));
   const list = h(
     "ul",
@@ -143,18 +152,7 @@ export function otherMoneyNotices(/** @type {Api.Order} */ order) {
         "Items are still refunded at the price that was paid. If that amount was for them, keep " +
           "it back as a return fee.",
       ),
-    additionNotices(order, "That order has its own payment, so refund its items there."),
   ];
-}
-
-/** Create a warning with some advice for each of an order's additions that is not cancelled. */
-export function additionNotices(/** @type {Api.Order} */ order, /** @type {string} */ advice) {
-  return (order.copies ?? [])
-    .filter((copy) => copy.ships_with && copy.status !== "cancelled")
-    .map((copy) => {
-      const name = relatedOrderName(copy);
-      return warningNotice(`Items were added in ${name}`, advice, orderLink(copy, `View ${name}`));
-    });
 }
 
 /** Create the note that an addition does not get its original's discount code, if there is one. */

@@ -12,6 +12,13 @@ import {
 } from "./order_labels.js";
 import { HOLD_TEXTS } from "./shipping_holds.js";
 
+/** @type {Record<string, string>} The labels of the changes that follow a linked order's. */
+const FOLLOWED_LABELS = {
+  corrected: "Details corrected with a linked order",
+  tracked: "Tracking number changed with a linked order",
+  adopted: "Added to the order that replaces its first order",
+};
+
 /**
  * Create the list of an order's changes, newest first.
  * @param {Api.Order} order
@@ -28,6 +35,7 @@ export function historyList(order, shop, original) {
     const { what, refund: id, another_parcel: isAnotherParcel } = change;
     if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
     if (change.source_removed) return "Source removed";
+    if (change.followed) return FOLLOWED_LABELS[what] ?? labels[what] ?? what;
     if (what === "corrected" && change.unmailed)
       return change.by ? "Marketing consent removed" : "Customer unsubscribed";
     if (change.unmailed)

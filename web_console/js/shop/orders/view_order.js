@@ -19,6 +19,7 @@ import { thumbnail } from "../picture.js";
 import { currentRoute, navigate, replaceUrl, urlFor } from "../router.js";
 import { CardPayment } from "./card_payment.js";
 import { changeOrderButton } from "./change_order.js";
+import { additionsCard, loadAdditions } from "./order_additions.js";
 import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
 import { documentsCard } from "./order_documents.js";
 import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_labels.js";
@@ -54,6 +55,7 @@ export function orderView(shop) {
     onend: () => view.reload(),
   });
   let order = null;
+  let additions = [];
   let missing = null;
   let thankedOrderId = null;
   let products = [];
@@ -86,10 +88,12 @@ export function orderView(shop) {
     followUp();
     if (order.status === "unpaid") setText(timeLeft, timeLeftText(order.pay_by));
     const loaded = order;
+    const added = await loadAdditions(loaded);
+    if (order === loaded) additions = added;
     // Wait a moment for the reviews, so that their card does not push the others down.
     if (placed) reviews.clear();
     else await Promise.race([reviews.load(loaded), sleep(REVIEWS_WAIT_MS)]);
-    return loaded;
+    return [loaded, added];
   }
 
   /** Continue after a checkout (`placed` in the URL) or the return from Stripe (`paid`), once. */
@@ -157,6 +161,7 @@ export function orderView(shop) {
       hasGoods && orderProgress(order),
       shipsTogetherNotice(shownDates, order.shipping_method?.pickup),
       receipt(order, settings, products, shownDates),
+      additionsCard(additions),
       reviews.element,
       refundsCard(order),
       documentsCard(order, settings),
@@ -276,7 +281,10 @@ export function orderView(shop) {
     load,
     draw,
     isPublic: () => Boolean(accessKey()),
-    nextDelay: () => order && (pollDelay([order]) ?? (awaitsShipment(order) ? SHIPMENT_MS : null)),
+    nextDelay: () =>
+      order &&
+      (pollDelay([order, ...additions.flatMap((each) => each.order ?? [])]) ??
+        (awaitsShipment(order) ? SHIPMENT_MS : null)),
   });
   settings.subscribe(view.redraw);
   // The settings may arrive after the order.

@@ -33,10 +33,10 @@ import {
 
 /**
  * `original` is the order's original, if it is loaded. `reload` refreshes the view, and `units` are
- * those that a refund starts with.
+ * those that a refund starts with. `isReplacing` means that a successor will follow a cancellation.
  * @typedef {{ key: string, shop: import("../../widgets/shop.js").Shop & { info: Api.ShopInfo },
  *   account: { user: string, hasPermission(name: string): boolean }, reload: () => void,
- *   original?: Api.Order, units?: Api.RequestedLine[] }} Options
+ *   original?: Api.Order, units?: Api.RequestedLine[], isReplacing?: boolean }} Options
  * @typedef {(updated: Api.Order) => void} Done
  */
 

@@ -10,16 +10,12 @@ import { openFormDialog, TextField } from "../../widgets/form_dialog.js";
 import { attempt } from "../../widgets/requests.js";
 import { openExchangeDialog } from "../exchanges/exchange_dialog.js";
 import { getOrder, updateOrder } from "../order_api.js";
-import {
-  additionNotices,
-  exchangeNotices,
-  exchangeProblems,
-  isInExchange,
-} from "../order_copies.js";
+import { exchangeNotices, exchangeProblems, isInExchange } from "../order_copies.js";
 import { awaitsPaymentOnDelivery, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
 import { openRefundDialog, refundRoute } from "../refund_dialog.js";
 import { RestockField } from "../restock_advice.js";
+import { AdditionBox, cancelAdditions, loadAdditions, reportFailures } from "./addition_boxes.js";
 import { noteFields, onSuccess } from "./step_forms.js";
 
 /** @import { Definition, Done, Options, Run } from "./order_steps.js" */
@@ -88,7 +84,7 @@ export async function settleExchange(
   const { returned, copied_from: originalId } = order.staff_entry ?? {};
   const options = { ...context, original: returned && (await getOrder(originalId)) };
   if (reason === "original_refunded") {
-    cancel(order, reload, options);
+    await cancel(order, reload, options);
   } else if (isRefundable(order) && account.hasPermission("payments")) {
     refundUnits(order, withSettlementOffer(order, reload, options), { ...options, units });
   } else {
@@ -126,22 +122,24 @@ export function cancelStep(/** @type {Api.Order} */ { delivery }) {
 }
 
 /** @type {Run} */
-function cancel(order, done, options) {
+async function cancel(order, done, options) {
   const name = `order ${orderName(order)}`;
   const [title, confirmLabel, outcome] =
     order.delivery === "shipped"
       ? [`Mark ${name} as returned?`, "Mark as returned", "marked as returned"]
       : [`Cancel ${name}?`, "Cancel order", "cancelled"];
   const returned = order.delivery === "shipped" || undefined;
-  const additionAdvice =
-    order.delivery === "shipped"
-      ? "That order stays as it is. If its items have come back too, mark it as returned as well."
-      : "Unless you cancel that order too, it ships alone, even if its shipping was free.";
+  const checked = !returned && !options.isReplacing;
+  const boxes = (await loadAdditions(order)).map(
+    (each) => new AdditionBox(each, { refund: describeCancellationRefund(each), checked }),
+  );
+  const finish = onSuccess(order, outcome, withSettlementOffer(order, done, options));
   openFormDialog({
     title,
-    notice: [exchangeNotices(order, options.original), additionNotices(order, additionAdvice)],
+    notice: exchangeNotices(order, options.original),
     description: `This cannot be undone. ${describeCancellationRefund(order)}`,
     fields: [
+      ...boxes,
       new RestockField("Restock items", order),
       new TextField("reason", "Reason", {
         hint: "Visible to the customer.",
@@ -151,8 +149,15 @@ function cancel(order, done, options) {
     confirmLabel,
     danger: true,
     cancelLabel: "Go back",
-    send: (body, submission) => updateOrder(order, "cancel", { ...body, returned }, submission),
-    done: onSuccess(order, outcome, withSettlementOffer(order, done, options)),
+    async send({ restock, reason }, submission) {
+      const updated = await updateOrder(order, "cancel", { restock, reason, returned }, submission);
+      return { updated, failures: await cancelAdditions(boxes, { restock, reason }) };
+    },
+    done({ updated, failures }) {
+      finish(updated);
+      if (boxes.some((box) => box.value)) options.reload();
+      reportFailures(failures);
+    },
   });
 }
 
