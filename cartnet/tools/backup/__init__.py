@@ -30,6 +30,7 @@ The commands and their own checks::
     offsite.py         restores, lists and verifies the backups in a bucket
     own_shop.py        asks the running shop which of those backups are its own
     later_data.py      collects the facts from the data that a restore leaves behind
+    timelines.py       recognises a clone among that data
     carry_over.py      repeats the later revocations, erasures and unsubscribes
     dropped.py         finds the changes of money and goods that a restore leaves out
     dropped_report.py  lists those losses, by time and by order number

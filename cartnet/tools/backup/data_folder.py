@@ -52,4 +52,4 @@ def compare_with_files(
             each for each in losses if each.at is not None or (is_later and is_same)
         }
         if is_same:
-            later.read(file)
+            later.read_replaced(kept, file)

@@ -106,13 +106,13 @@ class _Comparison:
         self._is_copy = is_copy
         self._numbers: dict[str, int | None] = {}
         self._decimals: dict[str | None, int] = {}
-        for order in _rows(new, OrderRow):
+        for order in read_rows(new, OrderRow):
             self._numbers[order.order_id] = order.number
             if order.decimals is not None:
                 self._decimals[order.currency] = order.decimals
         self._restocked = {
             f"{row.group_id}-{row.order_index}"
-            for row in _rows(new, RestockRow, INVENTORY)
+            for row in read_rows(new, RestockRow, INVENTORY)
         }
 
     def find_losses(self) -> Iterator[Loss]:
@@ -128,8 +128,10 @@ class _Comparison:
     def _added(self, kind: type[S], *key: str, group: str | None = None) -> Iterator[S]:
         """Yield the new rows whose columns ``key`` match those of no old row."""
         identify = attrgetter(*key)
-        known = set(map(identify, _rows(self._old, kind, group)))
-        return (r for r in _rows(self._new, kind, group) if identify(r) not in known)
+        known = set(map(identify, read_rows(self._old, kind, group)))
+        return (
+            r for r in read_rows(self._new, kind, group) if identify(r) not in known
+        )
 
     def _name(self, order_id: str) -> str:
         return f"order {self._numbers.get(order_id) or '-'} ({order_id})"
@@ -138,17 +140,17 @@ class _Comparison:
         # A pending checkout counts as dropped: the restore may refuse or renumber it.
         placed = {
             row.order_id: _Identity.of(row)
-            for row in _rows(self._old, OrderRow, shard)
+            for row in read_rows(self._old, OrderRow, shard)
             if row.placed_at
         }
         # A recovered shard may use an event's number again.
         key = "number", "order_index", "at", "what"
         added = self._added(OrderEventRow, *key, group=shard)
         events = _by_order(row for row in added if row.what not in FIRST_EVENT_KINDS)
-        refunds = _by_order(_rows(self._new, RefundRow, shard))
-        swaps = _by_order(_rows(self._new, OrderSwapRow, shard))
-        begun = {row.swap for row in _rows(self._old, OrderSwapRow, shard)}
-        for order in _rows(self._new, OrderRow, shard):
+        refunds = _by_order(read_rows(self._new, RefundRow, shard))
+        swaps = _by_order(read_rows(self._new, OrderSwapRow, shard))
+        begun = {row.swap for row in read_rows(self._old, OrderSwapRow, shard)}
+        for order in read_rows(self._new, OrderRow, shard):
             index = order.log_index
             kept = placed.get(order.order_id)
             if order.placed_at and not (kept and kept.matches(order)):
@@ -269,7 +271,7 @@ def _count_supplied_units(backup: BackupReader) -> dict[str, int | None]:
     """Return the net units that staff have added to each item; None if untracked."""
     return {
         row.item: row.initial_stock + row.operator_changes if row.track_stock else None
-        for row in _rows(backup, ItemRow, INVENTORY)
+        for row in read_rows(backup, ItemRow, INVENTORY)
         if not row.removed
     }
 
@@ -288,7 +290,7 @@ def _money(order: OrderRow, amount: int | None) -> str:
     return Currency(order.currency, decimals).format(amount or 0)
 
 
-def _rows[S: msgspec.Struct](
+def read_rows[S: msgspec.Struct](
     backup: BackupReader, kind: type[S], group: str | None = None
 ) -> Iterator[S]:
     """Yield a table's rows in one group or in all, without child rows."""

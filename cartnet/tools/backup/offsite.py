@@ -263,11 +263,11 @@ class _ChainDownloader:
         file = self.folder / "latest.backup"
         try:
             outcome = self.save(chain, None, file, pictures=False)
+            address = f"{self.reader.bucket.url}/{chain.path}"
             if is_of_second_server(self.reader, chain.path):
-                address = f"{self.reader.bucket.url}/{chain.path}"
                 later.compare_with_clone(kept, file, address)
             else:
-                later.compare(kept, file, is_copy=is_copy)
+                later.compare(kept, file, address, is_copy=is_copy)
         finally:
             file.unlink(missing_ok=True)
         return outcome

@@ -189,7 +189,7 @@ def _backup_file(
     if not is_bucket(parsed.file):
         for other in list_later_backups(path):
             with suppress(ToolError):
-                later.read(other)
+                later.read(path, other, str(other))
         _read_bucket(configuration, path, later)
         yield path, [], later
         return

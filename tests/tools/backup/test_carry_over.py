@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from contextlib import closing
 
+import msgspec
 import pytest
 
+from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
     CreateAccount,
@@ -320,3 +322,49 @@ def test_rehearsal_is_no_source(shop):
 
     assert CARRIED not in shop.restore_elsewhere(file)
     assert shop.query("it0", "SELECT name FROM tokens") == [("crm",), ("erp",)]
+
+
+def act_at(shop, group, minutes, command):
+    stamped = TimestampedCommand(2_000 + 60 * minutes, command)
+    shop.files.groups[group].append(msgspec.json.encode(stamped))
+
+
+def ship_at(shop, minutes, index):
+    command = MarkOrder(None, None, f"id-of-s2-{index}", "shipped", by="boss")
+    act_at(shop, "s2", minutes, command)
+
+
+def save_copy_that_revokes(shop, folder, minutes):
+    """Back up a copy of the shop that has revoked the token erp, beside its backups."""
+    with closing(Shop(folder)) as copy:
+        act_at(copy, "it", minutes, RemoveToken("boss", None, "erp"))
+        # A restore reads only the backups that are later than its own.
+        act_at(copy, "it", 60, PutStaff("boss", None, "cat", ("orders",), 1_002))
+        copy.back_up("copy.backup").rename(shop.backups / "copy.backup")
+
+
+@pytest.mark.parametrize("is_restored_older", [False, True])
+def test_nothing_is_carried_over_from_a_copy_that_ran_at_the_same_time(
+    shop, tmp_path, is_restored_older
+):
+    older = shop.back_up("older.backup")
+    ship_at(shop, 10, 7)
+    ship_at(shop, 30, 11)
+    act_at(shop, "it", 31, RemoveToken("boss", None, "crm"))
+    file = older if is_restored_older else shop.back_up("shop.backup")
+    save_copy_that_revokes(shop, tmp_path / "clone", 20)
+
+    report = shop.replace(file, "--drop-changes")
+
+    assert shop.query("it0", "SELECT name FROM tokens", shop.data) == [("erp",)]
+    assert "copy.backup is a second server's backup" in report
+
+
+@pytest.mark.parametrize("minutes", [5, 40], ids=["before", "after"])
+def test_a_snapshot_that_was_put_back_is_the_same_shop(shop, tmp_path, minutes):
+    ship_at(shop, 10, 7)
+    ship_at(shop, 30, 11)
+    file = shop.back_up("shop.backup")
+    save_copy_that_revokes(shop, tmp_path / "snapshot", minutes)
+
+    assert "revoked token erp" in shop.replace(file)
