@@ -28,6 +28,7 @@ The commands and their own checks::
     replacement.py     puts a restored shop in place of the present files
     data_folder.py     lets a restore read a stopped shop's data folder
     offsite.py         restores, lists and verifies the backups in a bucket
+    watched_folder.py  gives up on a bucket whose network share hangs
     own_shop.py        asks the running shop which of those backups are its own
     later_data.py      collects the facts from the data that a restore leaves behind
     timelines.py       recognises a clone among that data

@@ -9,6 +9,7 @@ from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
+from pathlib import Path
 from tempfile import gettempdir
 from typing import TYPE_CHECKING, Final
 
@@ -16,7 +17,7 @@ from cartnet.config.backups import BUCKET_URL
 from cartnet.ops.backups.archive import BackupWriter, archive_in, open_backup
 from cartnet.ops.backups.format import read_group_ids
 from cartnet.ops.backups.offsite import layout
-from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
+from cartnet.ops.backups.offsite.bucket import Bucket, open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader, SeveralShops, format_time
 from cartnet.ops.backups.offsite.lost_chains import (
@@ -32,13 +33,13 @@ from cartnet.server.command_reactor import run_reactor
 from cartnet.tools.backup.file_writer import temporary_folder, writing_to
 from cartnet.tools.backup.later_data import LaterData
 from cartnet.tools.backup.own_shop import find_own_shop
+from cartnet.tools.backup.watched_folder import WatchedFolder
 from cartnet.tools.backup.workspace import workspace
 from cartnet.tools.rehearsal import is_rehearsal
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
     from concurrent.futures import Future
-    from pathlib import Path
 
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.offsite.listing import StoredChain
@@ -353,7 +354,12 @@ def _open(configuration: Configuration, address: str) -> tuple[BucketReader, str
         settings, path = replace(settings, bucket=match["bucket"]), match["path"] or ""
     require_settings(settings)
     assert settings.encryption_key is not None
-    return BucketReader(open_bucket(settings), Cipher(settings.encryption_key)), path
+    bucket: Bucket
+    if settings.bucket.startswith("file://"):
+        bucket = WatchedFolder(Path(settings.bucket.removeprefix("file://")))
+    else:
+        bucket = open_bucket(settings)  # Its requests have time limits of their own.
+    return BucketReader(bucket, Cipher(settings.encryption_key)), path
 
 
 def _prefetch[S, T](read: Callable[[S], T], names: Iterable[S]) -> Iterator[T]:

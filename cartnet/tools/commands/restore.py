@@ -213,9 +213,16 @@ def _read_bucket(configuration: Configuration, kept: Path, later: LaterData) -> 
     if configuration.offsite is None:
         return
     from cartnet.tools.backup.offsite import compare_with_bucket
+    from cartnet.tools.backup.watched_folder import HungFolderError
 
     try:
         with suppress(*UNREADABLE):  # The restore itself reports a damaged backup.
             compare_with_bucket(configuration, kept, progress.show, later)
+    except HungFolderError as error:
+        raise ToolError(
+            f"{error} Nothing was changed. To restore without the later revocations and"
+            " order numbers in that folder, remove [backup] bucket from"
+            f" {configuration.source} until the restore is done."
+        ) from None
     except ToolError as error:
         later.warnings.append(f"Warning: The lost orders cannot be listed. {error}")

@@ -13,7 +13,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.storage.folders import sync_folder
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Callable, Iterator, Sequence
 
     from cartnet.config.backups import Offsite
 
@@ -93,9 +93,15 @@ def missing_library(why: object) -> ToolError:
 
 
 class FolderBucket:
-    """Stores objects as files in an existing folder, such as a mounted share."""
+    """Stores objects as files in an existing folder, such as a mounted share.
 
-    def __init__(self, path: Path) -> None:
+    :param on_progress: called for each entry that a listing reads.
+    """
+
+    def __init__(
+        self, path: Path, on_progress: Callable[[], None] = lambda: None
+    ) -> None:
+        self._on_progress = on_progress
         self.url = f"file://{path}"
         self._path = path
 
@@ -126,7 +132,12 @@ class FolderBucket:
     def objects(self, folder: str) -> list[StoredObject]:
         found = []
         with self._using_folder(), suppress(FileNotFoundError):
-            for entry in list(os.scandir(self._path / folder)):
+            entries = []
+            for entry in os.scandir(self._path / folder):
+                self._on_progress()
+                entries.append(entry)
+            for entry in entries:
+                self._on_progress()
                 name = f"{folder}/{entry.name}"
                 if entry.is_dir():
                     found += self.objects(name)
