@@ -10,9 +10,11 @@ from __future__ import annotations
 import hashlib
 import itertools
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from random import Random
 from typing import TYPE_CHECKING, Any, TypeVar, cast
+from unittest.mock import patch
 
 import msgspec
 from twisted.internet.defer import Deferred, execute, fail, succeed
@@ -23,10 +25,11 @@ from cartnet.base import versions
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
+from cartnet.base.versions import OLDEST_SERVED
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.group import require_version
-from cartnet.replication.objects.store import Versions
+from cartnet.replication.objects.store import ClientProcess, Versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply
 from cartnet.shop.assembly.machines import machine_for
@@ -327,3 +330,11 @@ class MemoryLog:
         self.is_stale_leader = False
         for calls in self.calls:
             calls.on_step_down()
+
+
+def older_web_server() -> AbstractContextManager[object]:
+    """Return a context in which every store reports a client of the last release."""
+    older = (ClientProcess("console", "127.0.0.1", OLDEST_SERVED),)
+    return patch.object(
+        MemoryLog, "versions", lambda store: Versions(store.version, 0, older)
+    )

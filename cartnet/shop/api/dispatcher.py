@@ -14,7 +14,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.group import time_at, writers_version
 from cartnet.replication.objects.store import Versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api import calls
@@ -335,6 +335,15 @@ class Dispatcher:
         return await self.wait_until(
             context.deadline, self.store.read(query), read_timed_out
         )
+
+    async def may_have_older_clients(self, context: RequestContext) -> bool:
+        """Return whether a process of the previous release may still be taking calls.
+
+        A Raft group knows its clients. On PostgreSQL, the upgrade must be finished.
+        """
+        if self.store.versions().older_clients:
+            return True
+        return await self.read_linearizable(context, writers_version) < versions.NEWEST
 
     async def read_response(
         self, context: RequestContext, query: Callable[[Tables], T]

@@ -158,7 +158,8 @@ class StaffOrderHandlers:
                 "The inventory is not responding, so the order was not created. Try"
                 " again later.",
             ) from None
-        if refusal is None:
+        # An older balancer would reject the caller's retry with `any_shipping`.
+        if refusal is None or await dispatcher.may_have_older_clients(context):
             return
         # An earlier attempt with this key may have begun the order meanwhile.
         if await dispatcher.read_linearizable(context, find_parcel):

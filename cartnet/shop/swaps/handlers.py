@@ -89,6 +89,9 @@ class SwapHandlers:
         # The previous release's balancers cannot send `any_shipping`. Ours always do.
         if is_checked and context.args.any_shipping is False:
             refusal = await self._check_shipping(context, command)
+            # An older balancer would reject the caller's retry with `any_shipping`.
+            if refusal and await self._dispatcher.may_have_older_clients(context):
+                refusal = None
             # An earlier attempt with this key may have changed the order meanwhile.
             if refusal and not await self._proposer.known_result(
                 context, command, known_result

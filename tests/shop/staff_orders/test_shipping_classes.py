@@ -7,6 +7,7 @@ from functools import partial
 import pytest
 
 from cartnet.shop.orders import rules as orders
+from tests.shop.memory import older_web_server
 from tests.shop.refusals import reason_of
 from tests.shop.staff_orders.entries import (
     MUG,
@@ -228,6 +229,16 @@ def test_a_web_server_of_the_previous_release_cannot_accept_and_need_not(
     shop.wait(shard.call("create_order", args, key="k", resend=True))
 
     assert len(reread(shop, original)["copies"]) == 1
+
+
+def test_nothing_is_refused_while_a_web_server_would_reject_any_shipping(
+    shop, original
+):
+    offer_sofa(shop, NO_BULKY)
+    arguments = addition(original, SOFA, shipping_method="parcel")
+
+    with older_web_server():
+        assert shipping_of(enter(shop, arguments)) == ("parcel", 0)
 
 
 def test_an_uneven_exchange_gets_a_method_that_fits(shop, original):

@@ -3,6 +3,7 @@
 import pytest
 
 from cartnet.base.errors import ApiError
+from tests.shop.memory import older_web_server
 from tests.shop.swaps.shop import quantities, units
 
 pytestmark = pytest.mark.standard
@@ -54,3 +55,12 @@ def test_a_web_server_of_the_previous_release_cannot_accept_and_need_not(shop):
     shop.wait(shop.shards["s1"].call("swap_items", args, key="k", resend=True))
 
     assert quantities(shop.get(order)) == {"sofa": 1}
+
+
+def test_nothing_is_refused_while_a_web_server_would_reject_any_shipping(shop):
+    shop.put("sofa", shipping_class="bulky")
+    shop.change_settings(shipping_methods=[LETTER | {"surcharges": [SURCHARGE]}])
+    order = shop.paid()
+
+    with older_web_server():
+        assert quantities(shop.swap(order, units(to="sofa"))) == {"sofa": 1}
