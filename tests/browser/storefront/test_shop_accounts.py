@@ -126,17 +126,12 @@ def test_password_reset(browsers: Browsers, shop: ShopHelper) -> None:
     route_settings(page, lambda route: route.fulfill(json={"mail": True}))
     page.reload()
     reset_url = "**/api/v1/password-reset"
-    page.route(reset_url, lambda route: route.fulfill(status=204), times=2)
-    page.get_by_label("Username").fill("ann@example.org")
-    page.get_by_role("button", name="Send reset link").click()
-    reminder = page.get_by_text("only if it is also your username")
-    expect(reminder).to_be_visible()
-    page.get_by_role("button", name="Enter your username").click()
-    expect(page.get_by_label("Username")).to_be_focused()
-    page.get_by_label("Username").fill(user)
-    page.get_by_role("button", name="Send reset link").click()
+    page.route(reset_url, lambda route: route.fulfill(status=204), times=1)
+    page.get_by_label("Email address or username").fill(user)
+    with page.expect_request(reset_url) as sent:
+        page.get_by_role("button", name="Send reset link").click()
+    assert sent.value.post_data_json == {"username": user}
     expect(page.get_by_role("heading", name="Check your email")).to_be_focused()
-    expect(reminder).to_have_count(0)
     assert violations(page) == []
 
     token = shop.operator.call("create_reset", {"user": user})["token"]

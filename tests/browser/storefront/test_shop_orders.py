@@ -236,7 +236,7 @@ def test_contact_details_are_stored_per_user(
     for label in ("Email address", "Full name", "Street address"):
         expect(page.get_by_label(label)).to_have_value("")
     kept = "Object.keys(localStorage).filter((name) => name.includes('contact'))"
-    assert page.evaluate(kept) == [f"cartnet.contact.{ann}"]
+    assert page.evaluate(kept) == []
 
 
 def test_typing_is_not_disturbed(browsers: Browsers, shop: ShopHelper) -> None:

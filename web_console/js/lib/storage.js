@@ -31,6 +31,18 @@ export function writeStored(name, value) {
   }
 }
 
+/** Return the names of all stored values. */
+export function storedNames() {
+  const names = [...inMemory.keys()];
+  try {
+    for (const key of Object.keys(localStorage))
+      if (key.startsWith("cartnet.")) names.push(key.slice("cartnet.".length));
+  } catch {
+    // Storage is blocked, so it has no values.
+  }
+  return names;
+}
+
 /** Call `listener(value)` when another tab changes the value stored under `name`. */
 export function onStorageChange(name, listener) {
   addEventListener("storage", (event) => {

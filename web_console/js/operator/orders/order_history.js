@@ -36,6 +36,7 @@ export function historyList(order, shop, original) {
     if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
     if (change.source_removed) return "Source removed";
     if (change.followed) return FOLLOWED_LABELS[what] ?? labels[what] ?? what;
+    if (what === "corrected" && change.by === user) return "Email address changed in the account";
     if (what === "corrected" && change.unmailed)
       return change.by ? "Marketing consent removed" : "Customer unsubscribed";
     if (change.unmailed)

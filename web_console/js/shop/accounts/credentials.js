@@ -34,7 +34,7 @@ export function usernameErrors(username, { code, message }) {
 }
 
 /** Create a username field with an optional `hint`. */
-export function usernameField(id, hint = null) {
+export function usernameField(id, hint = null, label = gettext("Username")) {
   const attributes = {
     type: "text",
     name: "username",
@@ -45,7 +45,7 @@ export function usernameField(id, hint = null) {
     maxlength: USERNAME_CHARACTERS_MAX,
     required: true,
   };
-  const base = field(id, gettext("Username"), attributes, hint);
+  const base = field(id, label, attributes, hint);
   return {
     ...base,
     get value() {

@@ -2,12 +2,13 @@
 
 import { OPERATOR } from "../../../generated/constants.js";
 import { ApiError, api, logIn, newIdempotencyKey } from "../../lib/api.js";
-import { onStorageChange, readStored, writeStored } from "../../lib/storage.js";
+import { onStorageChange, readStored, storedNames, writeStored } from "../../lib/storage.js";
 import { Store, sleep } from "../../lib/store.js";
 
 const ATTEMPTS_MAX = 4;
 const RETRY_MS = 700;
 const FALLBACK_DELAY_MS = 1500;
+const ACCOUNT_DRAFT = /^contact\.[^~]/;
 
 /**
  * The current session.
@@ -183,11 +184,19 @@ export class Session extends Store {
     const unchanged = user === this.user && !this.unavailable;
     // Store only the name, as a fallback during outages. The session itself is in the cookie.
     writeStored("user", user ?? undefined);
+    forgetOtherDrafts(user);
     this.unavailable = false;
     this.user = user;
     if (user !== null) this.expired = null;
     if (!unchanged) this.changed();
   }
+}
+
+/** Delete the checkout details of all accounts but `user`, because their sessions have ended. */
+function forgetOtherDrafts(user) {
+  // A guest's details stay, since a login carries them over.
+  const drafts = storedNames().filter((name) => ACCOUNT_DRAFT.test(name));
+  for (const name of drafts) if (name !== `contact.${user ?? ""}`) writeStored(name, undefined);
 }
 
 /**

@@ -1,6 +1,6 @@
 // The account page: email address, password, sessions, data download and account deletion.
 
-import { api, newIdempotencyKey } from "../../lib/api.js";
+import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
 import { loadDocument } from "../../lib/documents.js";
 import { h, setChildren } from "../../lib/dom.js";
@@ -11,6 +11,7 @@ import { emptyState, heading, linkButton, unavailableState } from "../components
 import { errorText } from "../error_texts.js";
 import { createForm } from "../form.js";
 import { listOwnReviews } from "../own_reviews.js";
+import { listOwnWithdrawals } from "../own_withdrawals.js";
 import { navigate } from "../router.js";
 import { emailField, passwordField } from "./credentials.js";
 import { withRetry } from "./session.js";
@@ -235,6 +236,17 @@ async function loadUnsubscribes(orders) {
   return records;
 }
 
+/** Load the withdrawals of the orders. A download must not lack any, so all shards must respond. */
+async function loadWithdrawals(orders) {
+  const found = [];
+  for (const { id, access_key: key } of orders) {
+    const { withdrawals, missing_shards: missing } = await listOwnWithdrawals(id, key);
+    if (missing) throw new ApiError("unavailable", "A shard is not responding.");
+    found.push(...withdrawals);
+  }
+  return found;
+}
+
 function downloadSection({ user }) {
   const save = actionButton(
     gettext("Download"),
@@ -260,7 +272,8 @@ function downloadSection({ user }) {
       const cart = await api("GET", "/cart");
       const data = { account, cart: cart.items, orders, documents, product_reviews: reviews };
       const unsubscribes = await loadUnsubscribes(orders);
-      const text = JSON.stringify({ ...data, unsubscribes }, null, 2);
+      const withdrawals = await loadWithdrawals(orders);
+      const text = JSON.stringify({ ...data, unsubscribes, withdrawals }, null, 2);
       const link = h("a", {
         href: URL.createObjectURL(new Blob([text], { type: "application/json" })),
         download: `${user}.json`,
@@ -308,11 +321,9 @@ function confirmDeletion(session) {
     buttonClass: "danger block",
     failure: gettext("Your account could not be deleted"),
     submit: async (key) => {
-      const { user } = session;
       await session.endSession(() =>
         withRetry(() => api("DELETE", "/account", { body: { password: password.value }, key })),
       );
-      writeStored(`contact.${user}`, undefined);
       dialog.close();
       toast(gettext("Your account has been deleted."));
       navigate("/");

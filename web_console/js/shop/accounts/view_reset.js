@@ -1,25 +1,39 @@
 // The pages that request a password reset link and set the new password.
 
+import { MAIL_ADDRESS_BYTES_MAX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { gettext, interpolateNodes } from "../../lib/i18n.js";
+import { normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { heading } from "../components.js";
 import { createForm } from "../form.js";
 import { currentRoute, navigate } from "../router.js";
-import { passwordField, usernameErrors, usernameField } from "./credentials.js";
+import { emailError, passwordField, usernameErrors, usernameField } from "./credentials.js";
 import { withRetry } from "./session.js";
 
 const NO_MAIL = gettext(
   "This shop does not send email. Contact the shop to get a password reset link.",
 );
 
+/** Request a reset link for the accounts that have `name` as their email address or username. */
+async function requestLink(name, key) {
+  const send = (body) => api("POST", "/password-reset", { body, key });
+  const email = normaliseEmail(name);
+  if (emailError(email) !== "") return send({ username: name });
+  try {
+    return await send({ email });
+  } catch (error) {
+    // Until an upgrade has finished, the shop finds accounts only by their names.
+    if (error.code !== "bad_request" && !error.details?.upgrading) throw error;
+    return send({ username: name });
+  }
+}
+
 /** Create the view for /#/forgot. */
 export function forgotPasswordView({ settings }) {
-  const username = usernameField(
-    "forgot-username",
-    gettext("The name you log in with. It may differ from your email address."),
-  );
+  const username = usernameField("forgot-username", null, gettext("Email address or username"));
+  username.input.maxLength = MAIL_ADDRESS_BYTES_MAX;
   const card = h("div", { class: "card card-pad stack-l" });
   const { element: form } = createForm({
     fields: [username],
@@ -28,9 +42,7 @@ export function forgotPasswordView({ settings }) {
     mapErrors: (error) =>
       error.code === "forbidden" ? [[null, NO_MAIL]] : usernameErrors(username, error),
     submit: async (key) => {
-      await withRetry(() =>
-        api("POST", "/password-reset", { body: { username: username.value }, key }),
-      );
+      await withRetry(() => requestLink(username.value, key));
       const title = heading(gettext("Check your email"));
       // The text must not reveal whether the account exists.
       setChildren(
@@ -43,12 +55,10 @@ export function forgotPasswordView({ settings }) {
             "p",
             { class: "muted" },
             gettext(
-              "If this account has an email address, we have sent a password reset link to it. It may take a few minutes to arrive.",
+              "If we have found an account with an email address, we have sent it a password reset link. It may take a few minutes to arrive.",
             ),
           ),
         ),
-        // A username may be an email address, so the form cannot reject one.
-        username.value.includes("@") && usernameReminder(),
         h("p", {}, h("a", { href: "/#/login" }, gettext("Log in"))),
       );
       title.focus();
@@ -71,21 +81,6 @@ export function forgotPasswordView({ settings }) {
       h("div", { class: "stack-s" }, heading(gettext("Forgot your password?")), explanation),
       form,
     );
-  }
-
-  function usernameReminder() {
-    const onclick = () => {
-      showForm();
-      username.input.focus();
-    };
-    return [
-      h(
-        "p",
-        { class: "notice warn" },
-        gettext("You entered an email address. We send a link only if it is also your username."),
-      ),
-      h("button", { type: "button", class: "button", onclick }, gettext("Enter your username")),
-    ];
   }
 
   return {

@@ -141,10 +141,14 @@ export function checkoutForm({ cart, inventory, session, settings }, quotes, onc
       return isDelivery ? delivery.showError(field, error) : null;
     },
     /** Fill in the entries of an order that has been moved back to the cart. */
-    restore: (order) => fillDraft(draft, order),
+    restore(order) {
+      fillDraft(draft, order);
+      contact.keepEmail();
+    },
+    expire: contact.expire,
     /** Clear the entries that applied only to the order that has just been placed. */
     finishOrder() {
-      contact.clearOptional();
+      contact.finishOrder();
       consent.reset();
       draft.set("shipping_method", "");
       discount.clear();

@@ -57,20 +57,27 @@ export function contactFields(draft) {
     (name) => ({ element: fields.get(name).element, update() {} }),
   );
   let shown = [];
-  let prefilled = null; // The user whose account email address was last fetched.
+  let prefilled = null; // The user whose account's email address was fetched for this visit.
+  let accountEmail = "";
+  let isEmailChosen = false; // Whether the customer has given an address for this very order.
+  const emailInput = fields.get("email").input;
+  emailInput.addEventListener("input", () => {
+    isEmailChosen = true;
+  });
 
-  /** Fill in the account's email address, unless the field already has a value. */
+  /** Fill in the account's email address, which replaces one that is left from an earlier order. */
   async function prefillEmail() {
     const { user } = draft;
     if (user === null || draft.isGuest || user === prefilled) return;
     prefilled = user;
-    try {
-      const { email = "" } = await api("GET", "/account");
-      const { input } = fields.get("email");
-      if (user === draft.user && input.value === "") input.value = email;
-    } catch {
-      // The customer can still type it.
-    }
+    // If this fails, the customer can still type the address.
+    const { email } = await api("GET", "/account").catch(() => ({}));
+    if (!email || user !== draft.user) return;
+    if (accountEmail !== "" && accountEmail !== email) isEmailChosen = false;
+    accountEmail = email;
+    if (isEmailChosen && emailInput.value !== "") return;
+    draft.set("email", "");
+    emailInput.value = email;
   }
 
   function read() {
@@ -83,7 +90,7 @@ export function contactFields(draft) {
   }
 
   draft.subscribe(() => {
-    if (draft.user !== prefilled) prefilled = null;
+    if (draft.user !== prefilled) [prefilled, accountEmail, isEmailChosen] = [null, "", false];
     for (const each of fields.values()) each.setError("");
   });
 
@@ -125,8 +132,17 @@ export function contactFields(draft) {
       draft.set("phone", text);
       fields.get("phone").setError("");
     },
-    /** Empty the optional fields, such as the note, which apply to one order only. */
-    clearOptional() {
+    /** Keep the email address that the form has now, instead of the account's. */
+    keepEmail() {
+      isEmailChosen = true;
+    },
+    /** Fetch the account's email address again when it is next shown, as it may have changed. */
+    expire() {
+      prefilled = null;
+    },
+    /** Forget what applied to one order only: its email address, and fields such as the note. */
+    finishOrder() {
+      isEmailChosen = false;
       for (const [name, { optional }] of Object.entries(CONTACT_FIELDS))
         if (optional) draft.set(name, "");
     },

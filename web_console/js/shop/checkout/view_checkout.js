@@ -233,6 +233,7 @@ export function checkoutView(shop) {
     },
     leave() {
       quotes.expire();
+      form.expire();
       if (checkout.state === "refused" || checkout.state === "forgotten") checkout.reset();
     },
   };

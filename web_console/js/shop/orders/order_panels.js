@@ -107,6 +107,13 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
   );
 }
 
+/** Create the panel that replaces the request to pay, once the customer has withdrawn. */
+export function withdrawnPanel(ownerButtons) {
+  const text = h("p", {}, gettext("Please do not pay until we have dealt with it."));
+  const headline = gettext("We have received your withdrawal");
+  return panel("withdrawn", "", "info", headline, text, ownerButtons);
+}
+
 /** Create the panel that asks the customer to pay a voucher, or to take another step at Stripe. */
 function actionPanel(order) {
   const { kind, url, expires_at: expiresAt = Infinity } = order.payment_action;

@@ -29,15 +29,17 @@ import {
   paymentPanel,
   relatedOrdersNotice,
   thankYouPanel,
+  withdrawnPanel,
 } from "./order_panels.js";
 import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
+import { OrderWithdrawals } from "./order_withdrawals.js";
 import { productReviewsCard } from "./product_reviews.js";
 import { receipt } from "./receipt.js";
 import { withdrawalLink } from "./withdrawal_link.js";
 
 const SHIPMENT_MS = 30_000;
-const REVIEWS_WAIT_MS = 1000;
+const CARDS_WAIT_MS = 1000;
 
 const awaitsShipment = ({ status, delivery }) =>
   status === "placed" && (delivery === "open" || delivery === "packed");
@@ -50,6 +52,7 @@ export function orderView(shop) {
   const timeLeft = h("strong", { id: "time-left" });
   const cardPayment = new CardPayment();
   const reviews = productReviewsCard(shop);
+  const withdrawals = new OrderWithdrawals();
   const changeButtonFor = changeOrderButton(shop, {
     onstart: () => cardPayment.reset(), // Stripe's page may be about to open.
     onend: () => view.reload(),
@@ -90,9 +93,14 @@ export function orderView(shop) {
     const loaded = order;
     const added = await loadAdditions(loaded);
     if (order === loaded) additions = added;
-    // Wait a moment for the reviews, so that their card does not push the others down.
-    if (placed) reviews.clear();
-    else await Promise.race([reviews.load(loaded), sleep(REVIEWS_WAIT_MS)]);
+    if (placed) {
+      reviews.clear();
+      withdrawals.skip(loaded.id);
+    } else {
+      // Wait a moment for these cards, so that they do not push the others down.
+      const cards = Promise.all([reviews.load(loaded), withdrawals.load(loaded.id)]);
+      await Promise.race([cards, sleep(CARDS_WAIT_MS)]);
+    }
     return [loaded, added];
   }
 
@@ -163,6 +171,7 @@ export function orderView(shop) {
       receipt(order, settings, products, shownDates),
       additionsCard(additions),
       reviews.element,
+      withdrawals.card(),
       refundsCard(order),
       documentsCard(order, settings),
       settings.withdrawal && withdrawalLink(order),
@@ -178,6 +187,8 @@ export function orderView(shop) {
         !settings.closed && changeButtonFor(order),
         actionButton(gettext("Cancel order"), "quiet", cancelOrder),
       ];
+      const isUnderWay = order.clearing && !order.payment_action;
+      if (withdrawals.isOpen && !isUnderWay) return withdrawnPanel(ownerButtons);
       return paymentPanel(order, { settings, cardPayment, timeLeft, ownerButtons });
     }
     if (order.status === "cancelled")
@@ -287,6 +298,7 @@ export function orderView(shop) {
         (awaitsShipment(order) ? SHIPMENT_MS : null)),
   });
   settings.subscribe(view.redraw);
+  withdrawals.subscribe(view.redraw);
   // The settings may arrive after the order.
   settings.subscribe(() => {
     if (body.isConnected && order && order.id === currentRoute().path[1]) reviews.load(order);
@@ -323,6 +335,7 @@ export function orderView(shop) {
       view.leave();
       cardPayment.reset();
       reviews.expire();
+      withdrawals.clear();
     },
   };
 }
