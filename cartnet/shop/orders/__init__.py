@@ -17,6 +17,7 @@ Read in this order::
     deadlines.py          reads and moves an unpaid order's deadline
     move_to_cart.py       cancels an unpaid order, and refills the cart
     corrections.py        corrects an order's contact and texts, and adds staff notes
+    steps/                passes an order's changes on to its additions, and back
     swap_history/         an order's swaps, and the lines that it had before each
     invoicing.py          writes invoices and credit notes when an order changes
     events.py             the numbered events of a shard's orders

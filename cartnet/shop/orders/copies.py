@@ -19,8 +19,9 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders import contacts
 from cartnet.shop.orders.responses import decode_entry, to_response
-from cartnet.shop.orders.results import ListedCopy
+from cartnet.shop.orders.results import ListedAddition, ListedCopy
 from cartnet.shop.orders.tables import OrderRow
 
 if TYPE_CHECKING:
@@ -78,9 +79,10 @@ def with_addition(tables: Tables, first: OrderRow, index: int) -> OrderRow:
 
     The latest cancelled additions stay, because a correction must still reach them.
     """
-    rows = find_additions(tables, first)
+    listed = find_listed(tables, first)
+    rows = [row for row in listed if row.status != "cancelled"]
     if old_rules.ORDER_STEPS.is_available(group.writers_version(tables)):
-        cancelled = [r for r in find_listed(tables, first) if r.status == "cancelled"]
+        cancelled = [row for row in listed if row.status == "cancelled"]
         rows += cancelled[-_CANCELLED_ADDITIONS_MAX:]
     indexes = sorted([index, *[row.log_index for row in rows]])
     return replace(first, additions=msgspec.json.encode(indexes).decode())
@@ -159,9 +161,27 @@ def with_exchanges(tables: Tables, order: OrderRow, response: Order) -> Order:
 
 
 def with_added_to(tables: Tables, order: OrderRow, response: Order) -> Order:
-    """If the order is an addition, fill in the number of the order it ships with."""
-    first = find_first_order(tables, order)
-    return response if first is None else replace(response, addition_to=first.number)
+    """If the order is an addition, name its first order in its response."""
+    if (first := find_first_order(tables, order)) is None:
+        return response
+    return replace(response, added_to=first.order_id, addition_to=first.number)
+
+
+def with_additions(tables: Tables, order: OrderRow, response: Order) -> Order:
+    """Name an order's first order, or its placed additions, in its response.
+
+    Whoever can see the order may also open the additions that were mailed to the same
+    address, so those come with their keys.
+    """
+    if order.additions is None:
+        return with_added_to(tables, order, response)
+    own, listed = contacts.decode_stored(order.contact), []
+    for row in find_additions(tables, order):
+        if row.placed_at is not None:
+            is_own = contacts.have_same_email(own, contacts.decode_stored(row.contact))
+            key = row.access_key if is_own else None
+            listed.append(ListedAddition(row.order_id, row.number, key))
+    return replace(response, additions=tuple(listed))
 
 
 def find_exchanged_number(tables: Tables, order: OrderRow) -> int | None:

@@ -127,7 +127,9 @@ def follow(
         return
     keeps_link = corrected.access_key == order.access_key
     corrected = owners.release_if_mistaken(tables, order, corrected)
-    events.record(tables, now, corrected, "corrected", by, unmailed=keeps_link)
+    events.record(
+        tables, now, corrected, "corrected", by, unmailed=keeps_link, followed=True
+    )
 
 
 def _keeps_contact(order: OrderRow, command: CorrectOrder) -> bool:

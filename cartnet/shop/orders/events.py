@@ -47,6 +47,7 @@ def record(
     agree_by: str | None = None,
     unmailed: bool = False,
     source_removed: bool = False,
+    followed: bool = False,
 ) -> OrderEventRow:
     """Store the changed row of an order, and append an event for the change."""
     last = tables.get(ShardCountersRow, 1)
@@ -73,6 +74,7 @@ def record(
         agree_by=agree_by,
         unmailed=int(unmailed),
         source_removed=int(source_removed),
+        followed=int(followed),
     )
     tables.put(replace(last, events=event.number))
     tables.add(event)
@@ -151,6 +153,7 @@ def to_change(event: OrderEventRow) -> Change:
         agree_by=event.agree_by,
         unmailed=bool(event.unmailed),
         source_removed=bool(event.source_removed),
+        followed=bool(event.followed),
     )
 
 

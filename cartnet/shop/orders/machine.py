@@ -39,6 +39,7 @@ from cartnet.shop.orders.commands import (
 from cartnet.shop.orders.holds.flags import OrderFlagsRow
 from cartnet.shop.orders.holds.sync import sync
 from cartnet.shop.orders.move_to_cart import move_to_cart
+from cartnet.shop.orders.steps import planning
 from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
     HoldRow,
@@ -123,15 +124,15 @@ def _apply_staff_command_once(
         return fulfilment.UNKNOWN
 
     def change() -> CommandRejected | None:
-        if order.pending_swap is not None:
-            return fulfilment.SWAPPING
+        if rejection := fulfilment.check_not_busy(tables, order):
+            return rejection
         if isinstance(command, ConfirmRefund):
             return fulfilment.confirm_refund(tables, now, order, command)
         if order.placed_at is None:
             return fulfilment.PENDING
         match command:
             case MarkOrder():
-                return fulfilment.mark(tables, now, order, command)
+                return _mark(tables, index, now, order, command)
             case ShipOrder():
                 return fulfilment.ship(tables, now, order, command)
             case HoldOrder():
@@ -148,7 +149,7 @@ def _apply_staff_command_once(
             case IssueInvoice():
                 return invoicing.issue(tables, index, now, order, command)
             case CorrectOrder():
-                return corrections.correct(tables, now, order, command)
+                return _correct(tables, index, now, order, command)
             case NoteOrder():
                 return corrections.add_note(tables, now, order, command)
             case _:
@@ -163,6 +164,33 @@ def _apply_staff_command_once(
     if isinstance(command, RefundOrder):
         return orders.response_or_saga(tables, changed)
     return orders.to_response(tables, changed)
+
+
+def _mark(
+    tables: Tables, index: int, now: int, order: OrderRow, command: MarkOrder
+) -> CommandRejected | None:
+    """Mark an order. If that only changes a tracking number, its relatives follow."""
+    if not planning.replaces_tracking(order, command):
+        return fulfilment.mark(tables, now, order, command)
+    if rejection := planning.check_settled(tables, order):
+        return rejection
+    if rejection := fulfilment.mark(tables, now, order, command):
+        return rejection
+    planning.pass_on_tracking(tables, index, order, command)
+    return None
+
+
+def _correct(
+    tables: Tables, index: int, now: int, order: OrderRow, command: CorrectOrder
+) -> CommandRejected | None:
+    """Correct an order, and make its relatives follow."""
+    if rejection := planning.check_settled(tables, order):
+        return rejection
+    if rejection := corrections.correct(tables, now, order, command):
+        return rejection
+    corrected = orders.reload(tables, order)
+    planning.pass_on_correction(tables, index, order, corrected, command.by)
+    return None
 
 
 def _expire(

@@ -38,6 +38,9 @@ SWAPPED: Final = "swapped"
 CONFIRMATION_RESENT: Final = "confirmation_resent"
 """The kind of change that mails the confirmation, or the request to pay, again."""
 
+ADOPTED: Final = "adopted"
+"""The kind of change that makes an addition part of its first order's successor."""
+
 FIRST_NEW_SLOT: Final = 500
 """The ``slot`` of the first line that a swap adds. No checkout has that many lines."""
 
@@ -122,8 +125,8 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     Format version 7 added ``extended`` and a refund's statuses, and version 8
     ``corrected`` and ``noted``. Version 9 added ``refunding``, ``refunding_ended``,
     ``refund_not_owed`` and ``tracked``. Version 10 added ``held``, ``released`` and
-    ``refund_moved``, version 12 ``text_corrected`` and ``delayed``, and version 14
-    ``swapped`` and ``confirmation_resent``.
+    ``refund_moved``, version 12 ``text_corrected`` and ``delayed``, version 14
+    ``swapped`` and ``confirmation_resent``, and version 15 ``adopted``.
 
     :ivar by: The user who made the change. It is null if the order expired, or if the
         shop itself held or released it. Customers see ``staff`` for all staff and API
@@ -133,8 +136,9 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         already placed has been paid), ``extended`` (a later payment deadline),
         ``corrected`` (new contact details), ``text_corrected`` (only new personal
         texts), ``tracked`` (only a new tracking number), ``delayed`` (a pre-order's new
-        date), ``swapped`` (new ``lines``) or ``confirmation_resent``. Only staff see
-        ``noted`` (an internal note), ``held`` and ``released``.
+        date), ``swapped`` (new ``lines``), ``adopted`` (an addition's first order was
+        replaced) or ``confirmation_resent``. Only staff see ``noted``
+        (an internal note), ``held`` and ``released``.
     :ivar note: Text that the customer sees. For ``refund_moved``, it is the number of
         the order that got the payment. If the shop itself held or released the order,
         it is the kind of hold: ``exchange`` or ``withdrawal``. If such a hold begins
@@ -150,9 +154,13 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
         order. It is absent if silence counts as consent.
     :ivar unmailed: Whether ``delayed`` caused no mail, because the customer already
         knew ``ships_on``, or had yet to finish a card payment. A ``corrected`` that
-        only removed marketing consent or the order's source causes none either.
+        only removed marketing consent or the order's source causes none either. Nor
+        does a change that only follows a linked order's, unless the email address is
+        new.
     :ivar swaps: For ``swapped``, the units that were replaced.
     :ivar source_removed: Whether ``corrected`` did nothing but remove the source.
+    :ivar followed: Whether the change only follows that of a linked order, such as an
+        addition's first order.
     """
 
     at: int
@@ -169,6 +177,7 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     unmailed: bool = False
     swaps: tuple[Swap, ...] = ()
     source_removed: bool = False
+    followed: bool = False
 
 
 class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -280,6 +289,18 @@ class ShippingHold(msgspec.Struct, frozen=True, omit_defaults=True):
     order: str | None = None
     verified: bool = False
     number: int | None = None
+
+
+class ListedAddition(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An order that is shipped with an earlier one.
+
+    :ivar access_key: The secret in its private link. Only the customer gets it, and
+        only if both orders have the same email address.
+    """
+
+    id: str
+    number: int | None
+    access_key: str | None = None
 
 
 class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -395,7 +416,9 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar exchanged_in: The numbers of the uncancelled exchanges for this order's items.
         Only its customer gets them, from ``get_order`` and ``view_order``.
     :ivar addition_to: The number of the order to which staff have added this one. Only
-        its customer gets it, from ``get_order`` and ``view_order``.
+        ``get_order``, ``view_order`` and ``find_orders`` have it.
+    :ivar added_to: The id of that order.
+    :ivar additions: Its uncancelled additions, oldest first. The same calls list them.
     :ivar exchange_problem: Set on the free order of an exchange that staff must settle.
         Only ``get_order`` and ``find_orders`` have it, and only for staff.
     :ivar shipping_holds: The reasons not to ship it, the most severe first. An
@@ -469,6 +492,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     at_checkout: AtCheckout | None = None
     source: Source | None = None
     addition_to: int | None = None
+    added_to: str | None = None
+    additions: tuple[ListedAddition, ...] = ()
     test: bool = False
 
     def counts_as_test(self) -> bool:

@@ -23,7 +23,7 @@ from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, owners
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.copies import with_added_to, with_exchanges, with_successor
+from cartnet.shop.orders.copies import with_additions, with_exchanges, with_successor
 from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.responses import to_response as to_response
 from cartnet.shop.orders.results import Order, Orders, StaffEntry
@@ -74,7 +74,7 @@ def find(tables: Tables, username: str | None, order: str) -> Order | None:
     if found is None or username not in (None, found.username):
         return None
     response = with_successor(tables, found, to_response(tables, found))
-    response = with_added_to(tables, found, response)
+    response = with_additions(tables, found, response)
     return with_exchanges(tables, found, response)
 
 

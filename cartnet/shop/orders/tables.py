@@ -358,6 +358,7 @@ class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
     agree_by: Annotated[str | None, Since(versions.V13)] = None
     unmailed: Annotated[int, Since(versions.V13)] = 0
     source_removed: Annotated[int, Since(versions.V14)] = 0
+    followed: Annotated[int, Since(versions.V15)] = 0
 
 
 @stored("holds", "log_index", kept=lambda hold: hold is not None)

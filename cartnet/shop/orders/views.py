@@ -70,11 +70,12 @@ def _hide_staff(by: str | None, customer: str | None) -> str | None:
 
 
 def for_staff(order: Order) -> Order:
-    """Remove the secret of an order's private link.
+    """Remove the secrets of the private links to an order and its additions.
 
     A staff member could otherwise keep using the link after losing their rights.
     """
-    return replace(order, access_key=None)
+    additions = tuple([replace(each, access_key=None) for each in order.additions])
+    return replace(order, access_key=None, additions=additions)
 
 
 def for_payments(order: Order) -> Order:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -33,13 +33,16 @@ class Links(NamedTuple):
     first: OrderRow | None = None
 
 
+NO_LINKS: Final = Links()
+
+
 def find_links(tables: Tables, original: OrderRow) -> Links | CommandRejected:
     """Return a new successor's links, or ``unavailable`` while they are changing.
 
     This searches, so call it before the command writes anything.
     """
     if not steps.can_store(tables):
-        return Links()
+        return NO_LINKS
     # An earlier successor may have adopted the additions, and then been cancelled too.
     replaced = list(orders_of_purchase(tables, original))
     adopted = [row for each in replaced for row in find_additions(tables, each)]
@@ -52,7 +55,7 @@ def find_links(tables: Tables, original: OrderRow) -> Links | CommandRejected:
     for each in firsts:
         if each.placed_at is not None and additions.check(tables, each) is None:
             return Links(first=each)
-    return Links()
+    return NO_LINKS
 
 
 def link(tables: Tables, successor: OrderRow, links: Links, by: str) -> OrderRow:

@@ -20,6 +20,7 @@ from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders import contact_arguments, contacts
 from cartnet.shop.orders.results import PlacedOrder, StaffEntry, as_placed
+from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.handlers import bind_price_lines
@@ -103,6 +104,7 @@ class StaffOrderHandlers:
         self._mail = mail
         self._dispatcher = dispatcher
         self._coordinator = coordinator
+        self._steps = StepRunner(dispatcher, coordinator)
         self._settings = settings
         self._currency = currency
         self._inventory = inventory
@@ -120,7 +122,7 @@ class StaffOrderHandlers:
             and (args.returned or args.ships_with)
         ):
             await self._check_shipping(context, command)
-        result: object = await self._dispatcher.propose(command, context.deadline)
+        result: object = await self._steps.propose(context, command)
         if isinstance(result, CheckoutBegun):
             saga = self._coordinator.run_saga(result)
             result = await wait_for_saga(self._dispatcher, saga, context.deadline)
@@ -178,6 +180,7 @@ class StaffOrderHandlers:
 
     async def _finish_moves(self, context: RequestContext) -> object:
         dispatcher = self._dispatcher
+        await self._steps.finish_all(context)
         found = await dispatcher.read_linearizable(context, moves.find_unfinished)
         for command in found:
             await dispatcher.propose(command, context.deadline)

@@ -25,12 +25,13 @@ from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import check_not_replaced, successors_of, with_copies
 from cartnet.shop.orders.fulfilment import PENDING
 from cartnet.shop.orders.results import StaffEntry
+from cartnet.shop.orders.steps.planning import check_settled
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.pricing.results import ReturnedUnits, StaffDiscount
 from cartnet.shop.refunds import moves
 from cartnet.shop.sessions.users import AccountIdentity
-from cartnet.shop.staff_orders import additions, follow_ups
+from cartnet.shop.staff_orders import additions, adoption, follow_ups
 
 
 class BeginStaffOrder(
@@ -104,7 +105,11 @@ def _begin(
         owner = AccountIdentity(account.username, account.created_at)
         command = replace(command, entry=replace(command.entry, account=owner))
     original = _find_original(tables, command.entry)
-    is_follow_up = isinstance(command, BeginFollowUp)
+    links = adoption.NO_LINKS
+    if original is not None and command.entry.replaces:
+        if isinstance(found := adoption.find_links(tables, original), CommandRejected):
+            return found
+        links = found
     if rejection := _check_original(tables, original, command):
         if rejection.code != "unavailable":
             idempotency.store_outcome(tables, index, now, keyed, rejection)
@@ -121,17 +126,23 @@ def _begin(
     cart = CartRow(command.username, lines=tuple(lines))
     order = orders.begin(tables, index, group_id, cart, command, command.entry)
     if original is not None:
-        is_linked = is_follow_up or command.entry.ships_with
-        tables.put(
-            replace(
-                order,
-                copied_from=original.log_index,
-                is_follow_up=int(is_follow_up),
-                is_trial=int(is_linked and _is_test_order(tables, original)),
-            )
-        )
+        copy = _as_copy(tables, order, original, command)
+        tables.put(adoption.link(tables, copy, links, command.entry.by))
     idempotency.store_outcome(tables, index, now, keyed, index)
     return orders.to_checkout_begun(order)
+
+
+def _as_copy(
+    tables: Tables, order: OrderRow, original: OrderRow, command: BeginStaffOrder
+) -> OrderRow:
+    is_follow_up = isinstance(command, BeginFollowUp)
+    is_linked = is_follow_up or command.entry.ships_with
+    return replace(
+        order,
+        copied_from=original.log_index,
+        is_follow_up=int(is_follow_up),
+        is_trial=int(is_linked and _is_test_order(tables, original)),
+    )
 
 
 def can_begin(tables: Tables, now: int, command: BeginStaffOrder) -> bool:
@@ -167,6 +178,8 @@ def _check_original(
         return None
     if original is None:
         return follow_ups.NO_ORIGINAL
+    if rejection := check_settled(tables, original):
+        return rejection
     if isinstance(command, BeginFollowUp):
         return _check_follow_up(tables, original, command)
     return PENDING if original.placed_at is None else additions.check(tables, original)

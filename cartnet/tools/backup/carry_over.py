@@ -25,6 +25,7 @@ from cartnet.shop.customers import deletion, guest_data, released_names
 from cartnet.shop.machines import daily_notices
 from cartnet.shop.machines.revocations import Key, Kind, RevocationRow, hash_subject
 from cartnet.shop.orders import contacts
+from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
@@ -153,7 +154,8 @@ class _CarryOver:
             yield from self._reduce_staff()
             yield from self._repeat_unsubscribes()
         elif self._records:
-            yield from self._erase_orders()
+            with steps.set_aside(self._tables):
+                yield from self._erase_orders()
             yield from self._remove_consents()
         if self._records:
             for account in self._tables.select(AccountRow, "TRUE ORDER BY username"):

@@ -490,6 +490,11 @@ class Simulation:
             partial(convergence.promised_payments, self.cluster),
         )
         self._wait_until(
+            "O12 linked orders follow without a retry",
+            CONVERGENCE_SECONDS_MAX,
+            partial(convergence.pending_steps, self.cluster),
+        )
+        self._wait_until(
             "L1 import jobs are merged or discarded",
             SCHEDULED_WORK_SECONDS_MAX,
             partial(catalogue.unfinished_import, self.cluster),

@@ -36,7 +36,7 @@ def list_parcel_orders(order: Order, known: Mapping[str, Order]) -> list[Order]:
     :param known: The result of :func:`load_partners`.
     """
     original = order
-    if order.staff_entry and order.staff_entry.ships_with:
+    if order.added_to or (order.staff_entry and order.staff_entry.ships_with):
         original = next(iter(_list_partners(order, known)), order)
     # The orders were read at different moments, so the original may not list this one.
     linked = (original, *_list_partners(original, known), order)

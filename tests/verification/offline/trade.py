@@ -19,7 +19,12 @@ from cartnet.shop.checkout import messages
 from cartnet.shop.checkout.commands import BeginCheckout, FinishRestock, RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.discounts.commands import PutDiscount
-from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, ShipOrder
+from cartnet.shop.orders.commands import (
+    CancelOrder,
+    ConfirmPayment,
+    MarkOrder,
+    ShipOrder,
+)
 from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.pages.commands import PutPage
 from cartnet.shop.payments.commands import OpenPaymentSession, RecordUnmatchedPayment
@@ -201,6 +206,13 @@ class Trade:
         )
         begun = self.shard_of(order)(command)
         return self.finish(begun, self.allocate(begun))
+
+    def leave_step(self, order: str, delivery: str) -> str:
+        """Return the id of a new addition that has yet to follow a tracking number."""
+        addition, shard = self.add_to(order, "B").id, self.shard_of(order)
+        for each, tracking in (addition, "OLD"), (order, "OLD"), (order, "NEW"):
+            shard(MarkOrder(None, None, each, delivery, tracking, by="boss"))
+        return str(addition)
 
 
 def add_trade(files: ClusterFiles) -> None:

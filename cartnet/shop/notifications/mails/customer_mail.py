@@ -90,7 +90,10 @@ def _paragraphs(text: str | None) -> Iterator[OwnerText]:
 
 
 def _origin(order: Order) -> Iterator[str]:
-    """Explain, in its first mail, an order that follows from an earlier one."""
+    """Explain an order that follows from another: an addition always, others once."""
+    if order.addition_to is not None:
+        addition = _("This order is an addition to order %(number)s.")
+        yield addition % {"number": order.addition_to}
     entry = order.staff_entry
     if entry is None or (order.changes and not is_resent(order)):
         return
@@ -104,7 +107,7 @@ def _origin(order: Order) -> Iterator[str]:
         )
     elif entry.replaces:
         yield _("This order replaces your cancelled order. Do not pay for that one.")
-    elif entry.ships_with:
+    elif entry.ships_with and order.addition_to is None:
         yield _("These items are an addition to your earlier order.")
 
 

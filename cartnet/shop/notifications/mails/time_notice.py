@@ -37,7 +37,7 @@ def time_notice(shop: SettingsCache, order: Order) -> Iterator[str]:
     )
     if not time:
         return
-    if order.staff_entry and order.staff_entry.ships_with:
+    if order.added_to or (order.staff_entry and order.staff_entry.ships_with):
         # The earlier order may wait for goods that take longer than these.
         together = _(
             "If these items come together with your earlier order, the later of the "

@@ -11,6 +11,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import among
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.copies import with_additions
 from cartnet.shop.orders.exchanges import has_problem, with_problem
 from cartnet.shop.orders.holds.reads import HoldReader
 from cartnet.shop.orders.responses import prefetch
@@ -71,7 +72,7 @@ def to_found(tables: Tables, rows: Sequence[OrderRow], now: int) -> Iterator[Ord
     holds = HoldReader(tables, rows, now)
     for row in rows:
         order = with_problem(tables, row, orders.to_response(tables, row))
-        yield holds.add_to(row, order)
+        yield holds.add_to(row, with_additions(tables, row, order))
 
 
 def _find_exchange_problems(

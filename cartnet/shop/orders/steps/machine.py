@@ -17,6 +17,7 @@ from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import contacts, copies, corrections, events, invoicing
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.fulfilment import previous_tracking
+from cartnet.shop.orders.results import ADOPTED
 from cartnet.shop.orders.steps import planning
 from cartnet.shop.orders.steps.commands import CopiedContact, FollowOrder
 from cartnet.shop.orders.steps.tables import (
@@ -69,7 +70,9 @@ def _follow(
             _replace_tracking(tables, now, target, action, step.by)
         case JoinSuccessor():
             adopted = replace(target, added_to=source.log_index)
-            events.record(tables, now, adopted, "adopted", step.by, unmailed=True)
+            events.record(
+                tables, now, adopted, ADOPTED, step.by, unmailed=True, followed=True
+            )
         case ListAddition():
             tables.put(copies.with_addition(tables, target, source.log_index))
         case _:
@@ -97,7 +100,7 @@ def _replace_tracking(
     if planning.has_tracking(target, action.old):
         tracking = action.new or previous_tracking(tables, target)
         tracked = replace(target, tracking=tracking)
-        events.record(tables, now, tracked, "tracked", by, unmailed=True)
+        events.record(tables, now, tracked, "tracked", by, unmailed=True, followed=True)
 
 
 SHARD: Final = Part((OrderStepRow,), (_follow,))

@@ -35,12 +35,12 @@ _FIELD_GROUPS: Final = (
 
 
 def check_settled(tables: Tables, order: OrderRow) -> CommandRejected | None:
-    """Return ``unavailable`` while an order's relatives still follow an earlier change.
+    """Return ``unavailable`` while an order or its relatives follow an earlier change.
 
     Their values are outdated until then, so a new change cannot be compared with them.
     """
     # A successor lists the additions that it adopts before they are its relatives.
-    linked = *find_relatives(tables, order), *find_listed(tables, order)
+    linked = order, *find_relatives(tables, order), *find_listed(tables, order)
     return steps.check_idle(tables, *linked)
 
 

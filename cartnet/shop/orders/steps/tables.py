@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -12,6 +13,8 @@ from cartnet.replication.objects.layout import stored
 from cartnet.shop.machines import old_rules
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.tables import OrderRow
 
@@ -107,3 +110,17 @@ def find_all(tables: Tables) -> list[OrderStepRow]:
 def check_idle(tables: Tables, *orders: OrderRow) -> CommandRejected | None:
     """Return ``unavailable`` if any of some orders has a step to take."""
     return FOLLOWING if any(find(tables, order) for order in orders) else None
+
+
+@contextmanager
+def set_aside(tables: Tables) -> Iterator[None]:
+    """Hide a shard's steps while a restore repeats changes that they would block.
+
+    The steps resume once the shop runs, and then check whether they still apply.
+    """
+    hidden = find_all(tables)
+    for step in hidden:
+        tables.remove(step)
+    yield
+    for step in hidden:
+        tables.put(step)

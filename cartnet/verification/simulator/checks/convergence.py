@@ -52,6 +52,12 @@ def pending_swaps(cluster: SimulatedCluster) -> str | None:
     return _describe_first_nonzero(cluster, "pending swaps", sql)
 
 
+def pending_steps(cluster: SimulatedCluster) -> str | None:
+    """Describe a shard in which an order has yet to follow another, if any."""
+    sql = "SELECT COUNT(*) FROM order_steps"
+    return _describe_first_nonzero(cluster, "unfinished steps", sql)
+
+
 def pending_restocks(cluster: SimulatedCluster) -> str | None:
     """Describe a shard that has yet to restock a cancellation or refund, if any."""
     return _describe_first_nonzero(

@@ -103,6 +103,7 @@ class OrderModel:
     :ivar mailed_delays: the items about whose delay the customer has had a mail.
     :ivar told_day: the shipping day that the customer was last given.
     :ivar flag: the kind of open withdrawal that the job last reported for it, if any.
+    :ivar added_to: the id of its first order, if a replacement has linked the two.
     """
 
     user: str
@@ -136,6 +137,7 @@ class OrderModel:
     mailed_delays: set[str] = field(default_factory=set)
     told_day: str | None = None
     flag: str | None = None
+    added_to: str = ""
 
     def unrefunded_units(self, item: str) -> int:
         gone: int = sum(ln["quantity"] for ln in self.refunded if ln["item"] == item)
@@ -164,7 +166,8 @@ class OrderModel:
     @property
     def ships_with(self) -> str:
         """The id of the order to which it is an addition; else empty."""
-        return self.entry["copied_from"] if self.entry.get("ships_with") else ""
+        original = self.entry["copied_from"] if self.entry.get("ships_with") else ""
+        return self.added_to or original
 
     @property
     def follows(self) -> str:
@@ -265,12 +268,12 @@ class ShardOrdersModel:
     def _has_live_relative(self, order: OrderModel) -> bool:
         """Return whether it, or an order linked by replacements, is uncancelled."""
         live = [each for each in self.known.values() if each.status != "cancelled"]
-        return any(self._first(each) is self._first(order) for each in live)
+        return any(self.find_oldest(each) is self.find_oldest(order) for each in live)
 
-    def _first(self, order: OrderModel) -> OrderModel:
+    def find_oldest(self, order: OrderModel) -> OrderModel:
         """Return the order with which a chain of replacements began."""
         is_successor = "replaces" in order.entry
-        return self._first(self.known[order.follows]) if is_successor else order
+        return self.find_oldest(self.known[order.follows]) if is_successor else order
 
     def _promise_duplicate(self, order: OrderModel, late: PaymentModel) -> None:
         """Promise a late payment to the newest successor that already has it."""
@@ -278,7 +281,7 @@ class ShardOrdersModel:
             paid = each.payment
             if (
                 "replaces" in each.entry
-                and self._first(each) is self._first(order)
+                and self.find_oldest(each) is self.find_oldest(order)
                 and paid is not None
                 and not (paid.provider or paid.is_duplicate)
                 and (paid.reference, paid.amount) == (late.reference, late.amount)

@@ -11,6 +11,10 @@ from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification.simulator.checks.inventory_model import DAY_SECONDS
 from cartnet.verification.simulator.checks.log_model import LogModel
+from cartnet.verification.simulator.checks.order_changes.following import (
+    FollowingModel,
+    Snapshot,
+)
 from cartnet.verification.simulator.checks.order_changes.model import OrderChangesModel
 from cartnet.verification.simulator.checks.order_model import (
     OrderModel,
@@ -43,6 +47,7 @@ class ShardModel(LogModel):
         used.
     :ivar orders: the shard's orders and their events.
     :ivar changes: the swaps of those orders, and the verdicts on changes to them.
+    :ivar following: the steps by which linked orders follow each other.
     :ivar format_version: the shard's format version at the entry that is applied.
     """
 
@@ -54,6 +59,7 @@ class ShardModel(LogModel):
         self.keys: dict[tuple[str, str], str] = {}
         self.orders = ShardOrdersModel()
         self.changes = OrderChangesModel(self.orders)
+        self.following = FollowingModel(self.orders)
         self._sessions: dict[str, str] = {}
         self._created_at: dict[str, int] = {}
         self._epoch = 0
@@ -114,6 +120,8 @@ class ShardModel(LogModel):
                 self.orders.remove_consent(self.date, **command)
             case "change_order_email":
                 self.orders.change_email(self.date, command)
+            case "follow_order":
+                self.following.follow(self.date, **command)
             case "finish_checkout":
                 self._finish_checkout(**command)
             case "announce_delay":
@@ -136,7 +144,7 @@ class ShardModel(LogModel):
             ):
                 self.orders.accept_changes(command["order"], kind, self.outcome.cursor)
             case _ if "order" in command:
-                self._apply_order_command(kind, command)
+                self._apply_order_command(index, kind, command)
             case _:
                 self._apply_once(index, kind, command)
 
@@ -148,6 +156,8 @@ class ShardModel(LogModel):
         key = command["by"], command["key"]
         order = self.orders.known.get(command["order"])
         if key in self.keys or order is None or order.is_busy:
+            return False
+        if self.following.blocks(call, command):
             return False
         self.keys[key] = call
         return True
@@ -239,9 +249,11 @@ class ShardModel(LogModel):
     def _begin_staff_order(self, index: int, command: dict[str, Any]) -> None:
         user, key, entry = command["username"], command["key"], command["entry"]
         if self.group_id is not None and (entry["by"], key) not in self.keys:
-            self.keys[entry["by"], key] = "create_order"
             lines = [(line["item"], line["quantity"]) for line in command["lines"]]
             order = OrderModel(user, key, lines, command.get("contact"), entry)
+            if self.following.blocks_copy(order):
+                return
+            self.keys[entry["by"], key] = "create_order"
             for item, stored in command.get("texts", {}).items():
                 units = {e["text"]: e["quantity"] for e in json.loads(stored)}
                 order.texts[item] = Counter(units)
@@ -251,7 +263,13 @@ class ShardModel(LogModel):
             else:
                 may_begin = not order.follows or self.orders.may_follow(order, command)
             if may_begin:
-                self.orders.begin(f"{self.group_id}-{index}", order)
+                name = f"{self.group_id}-{index}"
+                self.orders.begin(name, order)
+                self.following.link(index, name, has_steps=self._has_steps)
+
+    @property
+    def _has_steps(self) -> bool:
+        return self.format_version >= versions.V15
 
     def _finish_checkout(
         self, order: str, decision: dict[str, Any], payment_seconds: int = 0
@@ -287,13 +305,19 @@ class ShardModel(LogModel):
             self.date,
         )
 
-    def _apply_order_command(self, kind: str, command: dict[str, Any]) -> None:
+    def _apply_order_command(
+        self, index: int, kind: str, command: dict[str, Any]
+    ) -> None:
         """Apply an order command, checking its idempotency key if it needs one."""
         session, key, staff = command["session"], command["key"], command.get("by")
         by = staff or self._sessions.get(session)
         keyed = kind not in ("cancel_order", "confirm_payment")
         if by is None or (keyed and (by, key) in self.keys):
             return
+        if self.following.blocks(kind, command):
+            return
+        order = self.orders.known.get(command["order"])
+        before = order and Snapshot.of(order)
         if kind == "ship_order":
             is_refused = isinstance(self.outcome.result, CommandRejected)
             self.orders.ship(command, self.date, is_refused=is_refused)
@@ -301,5 +325,7 @@ class ShardModel(LogModel):
             kind, by, command, self.date, is_staff=staff is not None
         )
         self.orders.accept_changes(command["order"], kind, self.outcome.cursor)
+        if before and self._has_steps:
+            self.following.pass_on(index, kind, command, before)
         if decided and key is not None:
             self.keys[by, key] = kind

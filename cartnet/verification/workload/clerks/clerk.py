@@ -171,6 +171,10 @@ class Clerk(WorkloadClient):
         read = await self.call(NAME, "get_order", {"order": order["id"]})
         if order["id"] in self._uncertain_orders:
             return  # An earlier correction may still take effect.
+        if self._uncertain_orders and {"additions", "added_to"} & {
+            *(read.response or ())
+        }:
+            return  # So may that of a linked order, which this one would follow.
         if all(each.outcome == "ok" for each in (*corrections, read)):
             self.tally.reached["an order was corrected twice at once"] += 1
             self.tally.require(

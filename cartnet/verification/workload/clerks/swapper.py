@@ -104,9 +104,41 @@ class Swapper(Copier):
         lines = [{"item": self.random.choice(self.scope.items), "quantity": 1}]
         args = {**self._draw_order(), "lines": lines}
         args.pop("handed_over", None)
-        await self._enter(
-            {**args, "copied_from": order["id"], "ships_with": order["id"]}
-        )
+        if self.random.random() < 0.7:
+            args["contact"] = {"email": "bea@example.org"}
+        ids = {"copied_from": order["id"], "ships_with": order["id"]}
+        if addition := await self._enter(args | ids):
+            await self._change_linked([order, addition])
+
+    async def _change_linked(self, pair: list[_Order]) -> None:
+        """Change an order, its addition or both, so that the other one follows."""
+        random = self.random
+        match random.randrange(4):
+            case 0:
+                await gather(map(self._correct_note, pair))
+            case 1:
+                for order in pair:
+                    await self._send(
+                        "mark_order", order, delivery="packed", tracking="J"
+                    )
+                await gather(map(self._replace_tracking, pair[random.randrange(2) :]))
+            case 2:
+                await self._replace(random.choice(pair))
+                await self._correct_note(random.choice(pair))
+
+    async def _correct_note(self, order: _Order) -> None:
+        note = f"Ring {next(self._numbers)} times"
+        await self._send("correct_order", order, contact={"note": note})
+
+    async def _replace_tracking(self, order: _Order) -> None:
+        tracking = self.random.choice(("", f"J{next(self._numbers)}"))
+        await self._send("mark_order", order, delivery="packed", tracking=tracking)
+
+    async def _replace(self, order: _Order) -> None:
+        await self._cancel(order)
+        draft = await self.call(NAME, "get_order_copy", {"order": order["id"]})
+        if draft.outcome == "ok":
+            await self._enter(draft.response["arguments"])
 
     async def _resend(self, order: _Order) -> None:
         own = {"order": order["id"]}

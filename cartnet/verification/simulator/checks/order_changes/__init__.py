@@ -2,7 +2,8 @@
 
 Read in this order::
 
-    model.py   a shard's swaps, and the reasons for which it must refuse a change
-    stock.py   the reasons for which the inventory must refuse a swap
-    checks.py  the swaps of shards, inventory and callers against each other (O12, I8)
+    model.py      a shard's swaps, and the reasons for which it must refuse a change
+    following.py  the steps by which an order and its additions follow each other
+    stock.py      the reasons for which the inventory must refuse a swap
+    checks.py     compares the swaps of shards, inventory and callers (O12, I8)
 """
