@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, assert_never
 
+import msgspec
+
 from cartnet.base import versions
 from cartnet.postgres import backlog
 from cartnet.replication.objects import group
@@ -122,11 +124,9 @@ FROM sessions s LEFT JOIN carts c ON c.username = s.username
 WHERE s.session = ? ORDER BY l.added_index
 """
 _BY_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
-_LOCK_LINKED_ORDERS = """
-WITH RECURSIVE linked (log_index) AS (
-  SELECT ?::bigint
-  UNION SELECT o.log_index FROM orders o JOIN linked l ON o.copied_from = l.log_index)
-SELECT FROM orders WHERE log_index = ANY(ARRAY(SELECT log_index FROM linked))
+_LOCK_WITH_COPIES = """
+SELECT log_index, additions FROM orders
+WHERE log_index = ANY(?::bigint[]) OR copied_from = ANY(?::bigint[])
 ORDER BY log_index FOR UPDATE
 """
 
@@ -175,7 +175,7 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
                 (command.username,),
             )
         case Lock.LINKED_ORDERS:
-            cursor.execute(_LOCK_LINKED_ORDERS, (parse_log_index(command.order),))
+            _lock_linked_orders(cursor, command.order)
         case Lock.UNPAID_ORDERS:
             cursor.execute(
                 "SELECT FROM orders WHERE log_index IN (SELECT log_index FROM holds)"
@@ -442,6 +442,18 @@ def _lock_order(cursor: Cursor, order: str) -> None:
     cursor.execute(
         "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
     )
+
+
+def _lock_linked_orders(cursor: Cursor, order: str) -> None:
+    """Lock one generation at a time, since only a locked order gets no new copies."""
+    locked: set[int] = set()
+    new = {parse_log_index(order) or 0}
+    while new:
+        locked |= new
+        cursor.execute(_LOCK_WITH_COPIES, (list(new), list(new)))
+        for index, additions in cursor.fetchall():
+            new.update([index, *msgspec.json.decode(additions or "[]")])
+        new -= locked
 
 
 def _lock_account(cursor: Cursor, condition: str, value: str | int | None) -> None:

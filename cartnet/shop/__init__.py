@@ -51,6 +51,7 @@ Managing orders and customers::
     visits/         counts visits, and names the sources of visits and orders
     restores/       the review of unpaid and unshipped orders after a restore
     customers/      changes to an account that also concern its orders
+    kept_orders/    adds guests' orders to accounts, on any shard
     buyers/         the email addresses that have ordered, and what they spent
     product_reviews/  buyers' reviews, and products' ratings
     unsubscribes/   voids an email address's marketing consents

@@ -18,6 +18,7 @@ Read in this order::
     usernames.py       validates usernames and detects confusable ones
     passwords.py       hashes passwords off the reactor
     common_passwords.py  recognises passwords that are easy to guess
+    other_shards.py    records the other shards on which an account has orders
     logins.py          handles login, logout and whoami
     email_lookup.py    finds the accounts that have an email address
     handlers.py        handles account calls in their group

@@ -35,7 +35,7 @@ from cartnet.shop.accounts.totp.codes import is_recovery_code
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.addresses.mail_addresses import is_address
-from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments, describe_type
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -175,11 +175,17 @@ class ChangePasswordArgs(Arguments, frozen=True):
 class DeleteAccountArgs(AccountArgs, frozen=True):
     """Selects an account to change or delete.
 
+    Only balancers may set ``handled_shards``: the account's other shards on which they
+    have made the change.
+
     :ivar password: The current password. It is required for the caller's own account.
     """
 
     password: Password | None = None
     address: ClientAddress | None = None
+    handled_shards: Annotated[
+        Trusted[tuple[str, ...]] | None, Omittable(versions.V15)
+    ] = None
 
 
 class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):

@@ -116,12 +116,16 @@ class RevokeResets(Command, frozen=True, tag="revoke_resets"):
 
 
 class ChangeAccount(Command, frozen=True, tag="change_account"):
-    """Set an account's email address, or remove it if ``email`` is null."""
+    """Set an account's email address, or remove it if ``email`` is null.
+
+    :ivar handled_shards: The account's other shards that have the new address already.
+    """
 
     locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
     email: str | None
+    handled_shards: Annotated[tuple[str, ...], Since(versions.V15)] = ()
 
 
 class EndSessions(Command, frozen=True, tag="end_sessions"):
@@ -141,11 +145,15 @@ class RemoveLoginChanges(Command, frozen=True, tag="remove_login_changes"):
 
 
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
-    """Delete an account and anonymise its orders, one batch of orders per command."""
+    """Delete an account and anonymise its orders, one batch of orders per command.
+
+    :ivar handled_shards: The account's other shards that have erased its orders.
+    """
 
     locks = (Lock.NAMED_ACCOUNT, Lock.NAMED_ORDERS)
 
     username: str
+    handled_shards: Annotated[tuple[str, ...], Since(versions.V15)] = ()
 
 
 class OpenSession(Command, frozen=True, tag="open_session"):

@@ -25,6 +25,10 @@ from cartnet.shop.accounts.commands import (
 )
 from cartnet.shop.accounts.common_passwords import common_password_error
 from cartnet.shop.accounts.logins import Logins
+from cartnet.shop.accounts.other_shards import (
+    check_handled,
+    unavailable_without_balancer,
+)
 from cartnet.shop.accounts.results import (
     Account,
     AccountCreated,
@@ -304,12 +308,16 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         # Whoever controls the email address can reset the password, so changing the
         # address requires the password.
         account, args = await self._account_to_change(context), context.args
-        if args.email:
-            await self._correct_orders(
-                context, account.username, account.email, args.email, args.by
-            )
-        command = ChangeAccount(account.username, args.email)
-        details = await self._dispatcher.propose(command, context.deadline)
+        handled = args.handled_shards or ()
+        with unavailable_without_balancer(args.handled_shards):
+            if args.email:
+                if rejection := check_handled(account, handled):
+                    rejection.raise_()
+                await self._correct_orders(
+                    context, account.username, account.email, args.email, args.by
+                )
+            command = ChangeAccount(account.username, args.email, handled)
+            details = await self._dispatcher.propose(command, context.deadline)
         return OwnAccount(**asdict(details))
 
     async def _delete(self, context: RequestContext[calls.DeleteAccountArgs]) -> object:
@@ -319,10 +327,10 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             # Do not look the account up. A guest may have only orders left, and a retry
             # finds the account already deleted.
             username = context.args.user or ""
+        command = DeleteAccount(username, context.args.handled_shards or ())
         while True:
-            result = await self._dispatcher.propose(
-                DeleteAccount(username), context.deadline
-            )
+            with unavailable_without_balancer(context.args.handled_shards):
+                result = await self._dispatcher.propose(command, context.deadline)
             assert isinstance(result, AccountDeleted)
             if result.done:
                 return {}

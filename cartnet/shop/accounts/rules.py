@@ -18,6 +18,7 @@ from cartnet.base.limits import SESSION_SECONDS_MAX, SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.erasure import on_session_ended
+from cartnet.shop.accounts.other_shards import alias_of, names_of
 from cartnet.shop.accounts.results import (
     AccountCreated,
     AccountExists,
@@ -71,6 +72,8 @@ def to_response(tables: Tables, account: AccountRow, now: int) -> AccountDetails
         len(sessions),
         account.email,
         totp.is_enabled(tables, account.username),
+        names_of(account),
+        alias_of(account) if account.other_shards else None,
     )
 
 

@@ -21,6 +21,7 @@ from cartnet.shop.accounts.commands import (
     RevokeResets,
     SetPassword,
 )
+from cartnet.shop.accounts.other_shards import check_handled
 from cartnet.shop.accounts.tables import AccountRow, ResetTokenRow
 from cartnet.shop.carts import read_ahead
 from cartnet.shop.carts.tables import CartRow
@@ -137,6 +138,8 @@ def _change_email(
     account = accounts.find(tables, command.username)
     if account is None:
         return accounts.UNKNOWN_ACCOUNT
+    if command.email and (rejection := check_handled(account, command.handled_shards)):
+        return rejection
     if command.email != account.email:
         if old_rules.REVOKED_RESETS.is_available(group.version(tables)):
             _revoke_resets(tables, command.username)

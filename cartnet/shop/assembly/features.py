@@ -58,6 +58,11 @@ from cartnet.shop.customers.handlers import ReleaseHandlers
 from cartnet.shop.discounts import calls as discounts_calls
 from cartnet.shop.discounts import machine as discounts_machine
 from cartnet.shop.discounts.handlers import DiscountHandlers
+from cartnet.shop.kept_orders import calls as kept_orders_calls
+from cartnet.shop.kept_orders import rules as kept_orders_rules
+from cartnet.shop.kept_orders.account_routes import AccountChangeRoutes
+from cartnet.shop.kept_orders.handlers import KeptOrderHandlers
+from cartnet.shop.kept_orders.routes import KeptOrderRoutes
 from cartnet.shop.machines import common
 from cartnet.shop.notifications import calls as notifications_calls
 from cartnet.shop.notifications import confirmations
@@ -490,6 +495,16 @@ FEATURES: Final = (
         customers_calls.GUEST_CALLS,
         in_shard=lambda s: GuestHandlers(s.dispatcher),
         in_router=lambda r: GuestRoutes(r.routes, r.shard_ids),
+    ),
+    Feature(
+        "orders",
+        kept_orders_calls.CALLS,
+        shard=kept_orders_rules.SHARD,
+        in_shard=lambda s: KeptOrderHandlers(s.dispatcher),
+        in_router=lambda r: (
+            KeptOrderRoutes(r.routes, r.shard_ids),
+            AccountChangeRoutes(r.routes),
+        ),
     ),
     Feature(
         "orders",

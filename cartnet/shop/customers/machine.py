@@ -8,6 +8,7 @@ from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount, DeleteAccount
+from cartnet.shop.accounts.other_shards import check_handled
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted
 from cartnet.shop.customers import (
     deletion,
@@ -40,6 +41,12 @@ def _create(
 def _delete(
     tables: Tables, index: int, now: int, command: DeleteAccount
 ) -> CommandResult:
+    account = accounts.find(tables, command.username)
+    if unhandled := check_handled(account, command.handled_shards):
+        # Open orders come first, so that a refused deletion erases nothing anywhere.
+        still_open = deletion.open_orders(tables, now, "username", command.username)
+        ids = [order.order_id for order in still_open]
+        return deletion.has_open_orders("account", ids) if ids else unhandled
     deleted = deletion.delete(tables, now, command.username)
     if deleted == AccountDeleted(done=True):
         released_names.forget(tables, command.username)

@@ -13,6 +13,8 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
+from cartnet.shop.accounts.other_shards import names_of
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import RestockBegun
@@ -29,7 +31,6 @@ from cartnet.shop.orders.holds.reads import HoldReader
 from cartnet.shop.orders.results import (
     EventOrders,
     Order,
-    OrdersPage,
     PlacedOrder,
     as_placed,
 )
@@ -99,12 +100,18 @@ class OrderHandlers:
 
     async def _list_orders(
         self, context: RequestContext[calls.ListOrdersArgs]
-    ) -> Response[OrdersPage]:
+    ) -> Response[calls.OwnOrdersPage]:
         user, args = self._dispatcher.user_query(context), context.args
 
-        def query(tables: Tables) -> OrdersPage:
-            page = orders.list_page(tables, user(tables), args.limit, args.before)
-            return OrdersPage(tuple(map(for_download, page.orders)), page.next)
+        def query(tables: Tables) -> calls.OwnOrdersPage:
+            username = user(tables)
+            page = orders.list_page(tables, username, args.limit, args.before)
+            account = tables.get(AccountRow, username)
+            return calls.OwnOrdersPage(
+                tuple(map(for_download, page.orders)),
+                page.next,
+                missing_shards=() if account is None else names_of(account),
+            )
 
         return await self._dispatcher.read_response(context, query)
 

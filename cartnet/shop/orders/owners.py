@@ -1,20 +1,17 @@
 """Decides who owns an order that its owner did not place, and transfers orders.
 
 An email address alone never gives an account an order, because nobody has verified it.
-
-An order cannot change shards. On any shard but its own, an account therefore owns
-orders under its *alias*, a guest name that no other account can ever have.
 """
 
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
-import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, events
@@ -25,18 +22,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.results import StaffEntry
 
-_ALIAS_PREFIX: Final = GUEST_PREFIX * 2
 
-
-def alias_of(account: AccountRow) -> str:
-    """Return the guest name under which an account owns orders on other shards."""
-    identity = account.username, account.created_at, account.creation_key
-    return _ALIAS_PREFIX + _digest(identity)
-
-
-def has_account(order: OrderRow) -> bool:
-    """Return whether an order belongs to an account, on this shard or on another."""
-    return not is_guest(order.username) or order.username.startswith(_ALIAS_PREFIX)
+def has_account(username: str) -> bool:
+    """Return whether an order's owner is an account, on this shard or on another."""
+    return not is_guest(username) or username.startswith(ALIAS_PREFIX)
 
 
 def has_same_email(one: OrderRow, other: OrderRow) -> bool:
@@ -103,14 +92,10 @@ def release_if_mistaken(tables: Tables, old: OrderRow, corrected: OrderRow) -> O
     account = tables.get(AccountRow, old.username)
     if account is not None and contacts.fold_term(account.email or "") == email:
         return corrected
-    guest = GUEST_PREFIX + _digest(["released", old.order_id])
+    guest = GUEST_PREFIX + sha256(f"released {old.order_id}".encode()).hexdigest()[:32]
     return transfer(tables, replace(corrected, is_assigned=0), guest)
 
 
 def _email_of(order: OrderRow) -> str | None:
     email = contacts.decode_stored(order.contact).email
     return contacts.fold_term(email) if email else None
-
-
-def _digest(value: object) -> str:
-    return sha256(msgspec.json.encode(value)).hexdigest()[:32]

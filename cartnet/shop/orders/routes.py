@@ -8,17 +8,18 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.api.sender import send_raw
+from cartnet.shop.api.identity import GET_ACCOUNT
+from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.orders import calls, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
+from cartnet.shop.orders.merged_pages import Page, merge_pages
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
-from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.refunds import calls as refund_calls
+from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.probe import is_response
 
 if TYPE_CHECKING:
@@ -38,20 +39,7 @@ class _AboutOrder(Protocol):
     def order(self) -> str: ...
 
 
-class _SortFields(msgspec.Struct):
-    """The fields that determine an order's position in search results."""
-
-    id: str
-    placed_at: int | None
-
-
-class _Page(msgspec.Struct):
-    orders: list[msgspec.Raw]
-    next: str | None
-
-
-_PAGE: Final = msgspec.json.Decoder(_Page)
-_SORT_FIELDS: Final = msgspec.json.Decoder(_SortFields)
+_PAGE: Final = msgspec.json.Decoder(Page)
 
 
 class OrderRoutes:
@@ -170,7 +158,15 @@ class OrderRoutes:
             filters["user"] = _canonical_or_unchanged(filters["user"])
         find = self._find_if_up if filters.pop("partial", False) else _find_in
         shards = await self._forwarder.shards.all(context.deadline)
-        pages = await gather(find(shard, filters, context.deadline) for shard in shards)
+        deadline = context.deadline
+        pages = await gather(find(shard, filters, deadline) for shard in shards)
+        if "user" in filters and not is_guest(filters["user"]):
+            # On its other shards, an account's orders belong to its alias.
+            up = [shard for shard, page in zip(shards, pages, strict=True) if page]
+            aliases = await _find_aliases(up, filters["user"], deadline)
+            for at, shard in enumerate(shards):
+                if pages[at] and (alias := aliases.get(shard.group.name)):
+                    pages[at] = await find(shard, filters | {"user": alias}, deadline)
         missing = [
             shard.group.name
             for shard, page in zip(shards, pages, strict=True)
@@ -178,12 +174,13 @@ class OrderRoutes:
         ]
         if len(missing) == len(shards):
             raise ApiError("unavailable", "no shard is responding: try again later")
-        merged = _merge_pages([page for page in pages if page], context.args.limit)
+        orders, last = merge_pages([page for page in pages if page], context.args.limit)
+        merged: dict[str, object] = {"orders": orders, "next": last and str(last)}
         return _encode({**merged, "missing_shards": missing} if missing else merged)
 
     async def _find_if_up(
         self, shard: Client, filters: dict[str, Any], deadline: float
-    ) -> _Page | None:
+    ) -> Page | None:
         """Search a shard, or return None if it does not respond."""
         probe = self._forwarder.probe
         if probe is not None and not await probe.responds(shard.group.name, deadline):
@@ -236,40 +233,29 @@ def _encode(response: dict[str, object]) -> msgspec.Raw:
     return msgspec.Raw(msgspec.json.encode(response))
 
 
-async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> _Page:
+async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> Page:
     search = calls.FIND_ORDERS(**filters)
     return _PAGE.decode(
         await send_raw(shard.call, search, resend=True, deadline=deadline)
     )
 
 
-def _merge_pages(pages: list[_Page], limit: int) -> dict[str, object]:
-    """Merge the shards' pages into one page, newest first."""
-    # Stop at the newest `next` cursor. Beyond it, a shard may have orders that it has
-    # not returned yet.
-    through = max(
-        (OrderPosition.parse(page.next) for page in pages if page.next), default=None
-    )
-    positioned = sorted(
-        ((_position(order), order) for page in pages for order in page.orders),
-        key=lambda pair: pair[0],
-        reverse=True,
-    )
-    merged: list[msgspec.Raw] = []
-    last, bytes_left = None, ORDERS_PAGE_BYTES_MAX
-    for position, order in positioned:
-        bytes_left -= len(order) + 1
-        if len(merged) == limit or (through and position < through) or bytes_left < 0:
-            break
-        merged.append(order)
-        last = position
-    more = through is not None or len(merged) < len(positioned)
-    return {"orders": merged, "next": str(last) if more and last else None}
+async def _find_aliases(
+    shards: list[Client], username: str, deadline: float
+) -> dict[str, str | None]:
+    """Return an account's alias on each of its other shards, if a shard has it."""
 
+    async def ask(shard: Client) -> dict[str, str | None]:
+        call = GET_ACCOUNT(user=username, by=OPERATOR)
+        try:
+            account = await send(shard.call, call, resend=True, deadline=deadline)
+        except ApiError as error:
+            if error.code != "not_found":
+                raise
+            return {}
+        return dict.fromkeys(account.other_shards, account.alias)
 
-def _position(order: msgspec.Raw) -> OrderPosition:
-    fields = _SORT_FIELDS.decode(order)
-    return OrderPosition.parse(f"{fields.placed_at or 0}-{fields.id}")
+    return next(filter(None, await gather(map(ask, shards))), {})
 
 
 def _canonical_or_unchanged(username: str) -> str:

@@ -15,6 +15,7 @@ from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.api.sender import send_raw
+from cartnet.shop.kept_orders.other_shards import read_own_order
 from cartnet.shop.orders import calls as order_calls
 from cartnet.shop.payments import calls, move_target
 from cartnet.shop.payments.records import Payment
@@ -119,13 +120,8 @@ class PaymentRoutes:
         if access_key is not None:
             view = order_calls.VIEW_ORDER(order=order, access_key=access_key)
             return await send_raw(self._records.call_shard, view)
-        return await send_raw(
-            self._forwarder.shard_of(context.request).call,
-            order_calls.GET_ORDER(order=order),
-            session=context.request.session,
-            resend=True,
-            deadline=self._records.deadline(),
-        )
+        deadline = self._records.deadline()
+        return await read_own_order(self._forwarder, context.request, order, deadline)
 
     async def _cancel(
         self, context: RequestContext[order_calls.CancelOrderArgs]

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.page_revision import PageCaller
+from cartnet.shop.kept_orders.other_shards import read_own_order
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, ViewOrderArgs
 from cartnet.shop.product_reviews import calls
 from cartnet.shop.product_reviews.eligibility import (
@@ -98,13 +99,9 @@ class ProductReviewRoutes:
             link = ViewOrderArgs(args.order, args.access_key)
             response = await self._routes.call(VIEW_ORDER, link, context)
             return VIEW_ORDER.decode_response(msgspec.json.encode(response))
-        return await send(
-            self._forwarder.shard_of(context.request).call,
-            GET_ORDER(order=args.order),
-            session=context.request.session,
-            resend=True,
-            deadline=context.deadline,
-        )
+        request, deadline = context.request, context.deadline
+        own = await read_own_order(self._forwarder, request, args.order, deadline)
+        return GET_ORDER.decode_response(own)
 
     async def _find(
         self, context: RequestContext[calls.FindReviewsArgs]

@@ -45,6 +45,8 @@ class AccountDetails(msgspec.Struct, frozen=True, omit_defaults=True):
 
     :ivar sessions: The number of open sessions.
     :ivar totp: Whether the account has a second factor.
+    :ivar other_shards: The other shards on which ``keep_order`` has given it orders.
+    :ivar alias: The ``user`` of those orders, if there are any.
     """
 
     user: str
@@ -52,3 +54,5 @@ class AccountDetails(msgspec.Struct, frozen=True, omit_defaults=True):
     sessions: int
     email: str | None = None
     totp: bool = False
+    other_shards: tuple[str, ...] = ()
+    alias: str | None = None

@@ -10,6 +10,7 @@ from cartnet.shop.accounts import staff_rules
 from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.customers import released_names, returns
 from cartnet.shop.orders import routes as order_routes
+from cartnet.shop.orders.merged_pages import Page
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.shards import rules
 from cartnet.shop.shards.clients import ShardClients
@@ -67,7 +68,7 @@ def _(replace: Replace) -> None:
 @mutant("M166", "a partial search takes a dead shard for an empty one")
 def _(replace: Replace) -> None:
     async def find(*args: Any) -> Any:
-        return await original(*args) or order_routes._Page([], None)
+        return await original(*args) or Page([], None)
 
     original = replace(order_routes.OrderRoutes, "_find_if_up", find)
 

@@ -72,6 +72,10 @@ class OrderPosition(NamedTuple):
         placed_at, group_id, index = text.split("-")
         return cls(int(placed_at), group_id, int(index))
 
+    @property
+    def order_id(self) -> str:
+        return f"{self.group_id}-{self.log_index}"
+
     def bound_in(self, group_id: str) -> tuple[int, int]:
         """Return the time and log index below which a shard's orders are older."""
         # Orders placed in the same second are sorted by group id, then by log index.

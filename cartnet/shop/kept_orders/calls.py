@@ -1,0 +1,134 @@
+"""The call that gives an order to an account, and the calls to an account's shards."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from cartnet.base import versions
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.field_types import (
+    Email,
+    LinkSecret,
+    OrderId,
+    OrdersLimit,
+    PageCursor,
+    SingleLine,
+)
+from cartnet.shop.customers.results import OpenOrders
+from cartnet.shop.orders.results import Orders, PlacedOrder
+from cartnet.shop.sessions.users import AccountDetails
+from cartnet.shop.shards.calls import ShardName
+
+
+class KeepOrderArgs(Arguments, frozen=True):
+    """The arguments of ``keep_order``.
+
+    Only balancers may set ``alias``, which replaces the session on another shard.
+
+    :ivar access_key: The secret in the order's private link.
+    """
+
+    order: Logged[OrderId]
+    access_key: LinkSecret
+    alias: Trusted[SingleLine] | None = None
+
+
+class AddOtherShardArgs(Arguments, frozen=True):
+    shard: ShardName
+
+
+class OwnerArgs(Arguments, frozen=True):
+    """Selects the orders of a username, or of an alias."""
+
+    owner: SingleLine
+
+
+class OwnedOrderArgs(OwnerArgs, frozen=True):
+    order: OrderId
+
+
+class ListOwnedArgs(OwnerArgs, frozen=True):
+    """Selects a page of orders, which begins below the position ``before``."""
+
+    limit: OrdersLimit
+    before: PageCursor | None = None
+
+
+class ChangeEmailArgs(OwnerArgs, frozen=True):
+    """An account's change of address, which the staff member ``staff`` may make."""
+
+    new: Email
+    old: str | None = None
+    staff: SingleLine | None = None
+
+
+KEEP_ORDER: Final = Call(
+    "keep_order",
+    KeepOrderArgs,
+    "shopper",
+    "Add a guest's order to the caller's account, with those of its additions,"
+    " exchanges and successors that have the same email address. The call is safe to"
+    " repeat. A guest gets `forbidden`, and another account's order is a `conflict`"
+    " with the reason `has_account`",
+    PlacedOrder,
+    http="POST /orders/{id=order}/keep",
+    errors=("not_found", "forbidden", "conflict"),
+    group="order",
+    since=versions.V15,
+    audit="account",
+)
+
+ADD_OTHER_SHARD: Final = Call(
+    "add_other_shard",
+    AddOtherShardArgs,
+    "replica",
+    response=AccountDetails,
+    group="shard",
+    since=versions.V15,
+)
+
+GET_OWNED_ORDER: Final = Call(
+    "get_owned_order",
+    OwnedOrderArgs,
+    "replica",
+    response=PlacedOrder,
+    is_read=True,
+    group="shard",
+    since=versions.V15,
+)
+
+LIST_OWNED_ORDERS: Final = Call(
+    "list_owned_orders",
+    ListOwnedArgs,
+    "replica",
+    response=Orders,
+    is_read=True,
+    is_large=True,
+    group="shard",
+    since=versions.V15,
+)
+
+LIST_OPEN_OWNED_ORDERS: Final = Call(
+    "list_open_owned_orders",
+    OwnerArgs,
+    "replica",
+    response=OpenOrders,
+    is_read=True,
+    group="shard",
+    since=versions.V15,
+)
+
+CHANGE_OWNED_EMAIL: Final = Call(
+    "change_owned_email", ChangeEmailArgs, "replica", group="shard", since=versions.V15
+)
+
+CALLS: Final = (
+    KEEP_ORDER,
+    ADD_OTHER_SHARD,
+    GET_OWNED_ORDER,
+    LIST_OWNED_ORDERS,
+    LIST_OPEN_OWNED_ORDERS,
+    CHANGE_OWNED_EMAIL,
+)

@@ -1,0 +1,154 @@
+"""A balancer's routes that give an order to an account, and read it on any shard."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import gather
+from cartnet.shop.api.sender import send, send_raw
+from cartnet.shop.kept_orders import calls
+from cartnet.shop.kept_orders.other_shards import (
+    look_elsewhere,
+    reach,
+    read_own_account,
+)
+from cartnet.shop.kept_orders.rules import HAS_ACCOUNT, NO_ACCOUNT
+from cartnet.shop.orders import calls as order_calls
+from cartnet.shop.orders.merged_pages import Page, merge_pages
+from cartnet.shop.orders.search.criteria import OrderPosition
+from cartnet.shop.sessions.users import is_guest
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.api.identity import OwnAccount
+    from cartnet.shop.api.request_context import RequestContext, Response
+    from cartnet.shop.orders.results import PlacedOrder
+    from cartnet.shop.orders.shard_ids import ShardIds
+    from cartnet.shop.routing.routes import Routes
+
+
+class _Gaps(msgspec.Struct):
+    """The part of a shard's list of orders that tells whether it is complete."""
+
+    missing_shards: tuple[str, ...] = ()
+
+
+class KeptOrderRoutes:
+    """Routes ``keep_order``, and adds other shards to a customer's reads of orders."""
+
+    def __init__(self, routes: Routes, ids: ShardIds) -> None:
+        self._forwarder = routes.forwarder
+        self._rights = routes.rights
+        self._ids = ids
+        routes.add(calls.KEEP_ORDER, self._keep)
+        routes.add(order_calls.LIST_ORDERS, self._list)
+        self._get_at_home = routes.replace(order_calls.GET_ORDER, self._get)
+
+    async def _keep(self, context: RequestContext[calls.KeepOrderArgs]) -> msgspec.Raw:
+        args, deadline = context.args, context.deadline
+        home = self._forwarder.shard_of(context.request)
+        shard = await self._ids.of_order(args.order, deadline)
+        if shard.group.name == home.group.name:
+            own = calls.KEEP_ORDER(args.order, args.access_key)
+            session = context.request.session
+            return await send_raw(
+                home.call, own, session=session, resend=True, deadline=deadline
+            )
+        alias = await self._add_shard(context, shard)
+        call = calls.KEEP_ORDER(args.order, args.access_key, alias)
+        return await send_raw(shard.call, call, resend=True, deadline=deadline)
+
+    async def _add_shard(
+        self, context: RequestContext[calls.KeepOrderArgs], shard: Client
+    ) -> str:
+        """Record an order's shard in the caller's account, and return its alias.
+
+        The record comes before the transfer, so that an interruption hides no order.
+        It makes the account depend on that shard, so the call is checked first.
+        """
+        args, request, deadline = context.args, context.request, context.deadline
+        account = await read_own_account(self._forwarder, request, deadline)
+        if is_guest(account.user):
+            NO_ACCOUNT.raise_()
+        alias = account.alias
+        if shard.group.name not in account.other_shards:
+            view = order_calls.VIEW_ORDER(args.order, args.access_key)
+            order = await send(shard.call, view, resend=True, deadline=deadline)
+            # An alias may be the caller's own, if a restore has dropped the record.
+            if not is_guest(order.user or ""):
+                HAS_ACCOUNT.raise_()
+            added = await send(
+                self._forwarder.shard_of(request).call,
+                calls.ADD_OTHER_SHARD(shard.group.name),
+                session=request.session,
+                resend=True,
+                deadline=deadline,
+            )
+            alias = added.alias
+        assert alias is not None, "an account with other shards has an alias"
+        return alias
+
+    async def _get(
+        self, context: RequestContext[order_calls.GetOrderArgs]
+    ) -> Response[PlacedOrder]:
+        request, order = context.request, context.args.order
+        try:
+            return await self._get_at_home(context)
+        except ApiError as error:
+            if self._rights.is_inventory_session(request.session):
+                raise
+            return await look_elsewhere(
+                self._forwarder, request, order, context.deadline, error
+            )
+
+    async def _list(
+        self, context: RequestContext[order_calls.ListOrdersArgs]
+    ) -> msgspec.Raw:
+        """List a customer's orders. Most accounts need no shard but their own."""
+        forwarder, request = self._forwarder, context.request
+        try:
+            page = await forwarder.forward(context, forwarder.shard_of(request))
+        except ApiError as error:
+            if error.code != "not_found":
+                raise
+            # The previous page may have ended with an order on another shard.
+            account = await read_own_account(forwarder, request, context.deadline)
+            if not account.other_shards:
+                raise
+        else:
+            if not msgspec.json.decode(page, type=_Gaps).missing_shards:
+                return page
+            account = await read_own_account(forwarder, request, context.deadline)
+        return await self._list_everywhere(context, account)
+
+    async def _list_everywhere(
+        self, context: RequestContext[order_calls.ListOrdersArgs], account: OwnAccount
+    ) -> msgspec.Raw:
+        limit, deadline = context.args.limit, context.deadline
+        before = await self._find_position(context.args.before, deadline)
+
+        async def read_page(shard: Client, owner: str) -> Page:
+            call = calls.LIST_OWNED_ORDERS(owner, limit, before).decoded_as(Page)
+            return await send(shard.call, call, resend=True, deadline=deadline)
+
+        assert account.alias is not None, "an account with other shards has an alias"
+        others, missing = await reach(self._forwarder, account.other_shards, deadline)
+        owned = [(shard, account.alias) for shard in others]
+        owned.append((self._forwarder.shard_of(context.request), account.user))
+        pages = await gather(read_page(shard, owner) for shard, owner in owned)
+        orders, last = merge_pages(pages, limit)
+        merged: dict[str, object] = {"orders": orders, "next": last and last.order_id}
+        if missing:
+            merged["missing_shards"] = missing
+        return msgspec.Raw(msgspec.json.encode(merged))
+
+    async def _find_position(self, order: str | None, deadline: float) -> str | None:
+        """Return the position of the previous page's last order among all shards'."""
+        if order is None:
+            return None
+        shard, call = await self._ids.of_order(order, deadline), order_calls.GET_ORDER
+        found = await send(shard.call, call(order), resend=True, deadline=deadline)
+        return str(OrderPosition.of(found))

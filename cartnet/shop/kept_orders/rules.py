@@ -1,0 +1,141 @@
+"""The commands that give a guest's order to an account, and their rules in a shard."""
+
+from __future__ import annotations
+
+import hmac
+from collections import deque
+from typing import Final
+
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts import other_shards
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.machines.locks import Lock
+from cartnet.shop.machines.machine import Part
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.orders import owners
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.copies import find_additions, find_copies, is_addition
+from cartnet.shop.orders.fulfilment import PENDING, UNKNOWN
+from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
+from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
+
+NO_ACCOUNT: Final = CommandRejected(
+    "forbidden", "A guest cannot keep an order. Log in, or create an account."
+)
+HAS_ACCOUNT: Final = CommandRejected(
+    "conflict",
+    "This order belongs to another account. Log in to that one to see it.",
+    {"reason": "has_account"},
+)
+_UPGRADING: Final = CommandRejected(
+    "unavailable",
+    "The shop is still being upgraded. Try again when the upgrade has finished.",
+    {"upgrading": True},
+)
+
+
+class KeepOrder(Command, frozen=True, tag="keep_order"):
+    """Give a guest's order and its linked orders to an account. It records no event.
+
+    :ivar session: The hash of the account's session, if this is the account's shard.
+    :ivar alias: The account's alias, if this is any other shard.
+    """
+
+    since = versions.V15
+    locks = (Lock.SESSION_ACCOUNT, Lock.ORDER, Lock.LINKED_ORDERS)
+
+    order: str
+    access_key: str
+    session: str | None = None
+    alias: str | None = None
+
+
+class AddOtherShard(Command, frozen=True, tag="add_other_shard"):
+    """Record that the session's account is about to get an order on another shard."""
+
+    since = versions.V15
+    locks = (Lock.SESSION_ACCOUNT,)
+
+    session: str
+    shard: str
+
+
+def find_order(
+    tables: Tables, now: int, command: KeepOrder
+) -> tuple[OrderRow, str] | CommandRejected:
+    """Return a command's order and its future owner, or the reason to refuse it."""
+    owner = command.alias
+    if owner is None:
+        if (owner := session_user(tables, command.session, now)) is None:
+            return UNAUTHENTICATED
+        if is_guest(owner):
+            return NO_ACCOUNT
+    order = orders.by_id(tables, command.order)
+    if order is None or order.username == GUEST_PREFIX:
+        return UNKNOWN
+    if not hmac.compare_digest(order.access_key or "", command.access_key):
+        return UNKNOWN
+    if order.username != owner and owners.has_account(order.username):
+        return HAS_ACCOUNT
+    if order.placed_at is None:
+        return PENDING
+    return (order, owner) if owners.are_available(tables) else _UPGRADING
+
+
+def find_unkept(tables: Tables, order: OrderRow, owner: str) -> list[OrderRow]:
+    """Return the orders that an owner gains by keeping an order.
+
+    A linked order with another email address may be meant for somebody else. One that
+    is still pending gets its original's owner when it is placed.
+    """
+    found = {order.log_index: order}
+    unvisited = deque([order])
+    while unvisited:
+        for row in _find_linked(tables, unvisited.popleft()):
+            is_free = row.username == owner or not owners.has_account(row.username)
+            is_new = row.log_index not in found and row.placed_at is not None
+            if is_new and is_free and owners.has_same_email(row, order):
+                found[row.log_index] = row
+                unvisited.append(row)
+    return [row for row in found.values() if row.username != owner]
+
+
+def _find_linked(tables: Tables, order: OrderRow) -> list[OrderRow]:
+    """Return an order's exchanges, successors and additions, even adopted ones."""
+    copies = find_copies(tables, order)
+    linked = [copy for copy in copies if copy.is_follow_up or is_addition(copy)]
+    return [*linked, *find_additions(tables, order)]
+
+
+def _keep(tables: Tables, index: int, now: int, command: KeepOrder) -> CommandResult:
+    found = find_order(tables, now, command)
+    if isinstance(found, CommandRejected):
+        return found
+    order, owner = found
+    for row in find_unkept(tables, order, owner):
+        owners.transfer(tables, replace(row, is_assigned=1), owner)
+    return NoResult()
+
+
+def _add_shard(
+    tables: Tables, index: int, now: int, command: AddOtherShard
+) -> CommandResult:
+    username = session_user(tables, command.session, now)
+    if username is None or (account := accounts.find(tables, username)) is None:
+        return UNAUTHENTICATED
+    if is_guest(username):
+        return NO_ACCOUNT
+    if not owners.are_available(tables):
+        return _UPGRADING
+    account = other_shards.with_shard(account, command.shard)
+    tables.put(account)
+    return accounts.to_response(tables, account, now)
+
+
+SHARD: Final = Part(rules=(_keep, _add_shard))
