@@ -108,7 +108,7 @@ class Export(ABC):
             if orders and bytes_left < 0:
                 cursor = str(OrderPosition.of(orders[-1]))
                 break
-            orders.append(for_download(order))
+            orders.append(_for_export(order))
             documents += of_order
             if written.next or (written.reviews and bytes_left < 0):
                 cursor = _reviews_cursor(order)
@@ -213,7 +213,7 @@ class OrderExport(Export):
     async def _read_orders(self) -> CustomerData:
         order = await self._fetch(GET_ORDER, GetOrderArgs(self._order))
         documents = tuple(await self._read_documents(order))
-        page = CustomerData((for_download(order),), _ALL_WITHDRAWALS, documents)
+        page = CustomerData((_for_export(order),), _ALL_WITHDRAWALS, documents)
         written = await self._read_reviews(order)
         is_full = _size([page, written]) > ORDERS_PAGE_BYTES_MAX
         if written.next or (written.reviews and is_full):
@@ -232,6 +232,11 @@ class OrderExport(Export):
     @override
     def _cursor_after(self, order: Order) -> str:
         return _ALL_WITHDRAWALS
+
+
+def _for_export(order: Order) -> Order:
+    """Also remove the advice that only staff's calls add to an order."""
+    return replace(for_download(order), shipping_holds=None, exchange_problem=None)
 
 
 def _reviews_cursor(order: Order, after: str = "") -> str:

@@ -186,6 +186,8 @@ def test_an_unsubscribed_address_is_erased_after_its_orders_are_gone(browsers, s
     shop.operator.call("unsubscribe_customer", {"email": email})
     page = open_page(browsers, shop, "people")
     search(page, email)
+    expect(region(page, "Customers")).to_contain_text("No customers match")
+    page.get_by_role("link", name="download or erase that data").click()
 
     page.get_by_role("button", name="Erase data").click()
     modal = dialog(page, "Erase the data")
@@ -193,7 +195,53 @@ def test_an_unsubscribed_address_is_erased_after_its_orders_are_gone(browsers, s
     modal.get_by_role("button", name="Erase data").click()
 
     expect(modal).to_be_hidden()
+    expect(page.locator("#view")).to_contain_text("No order or account was erased.")
     assert shop.operator.call("list_unsubscribes")["unsubscribes"] == []
+
+
+def test_a_request_for_data_covers_guests_orders_and_ticked_accounts(browsers, shop):
+    browsers.allow_error("40[049]")
+    call, email = shop.operator.call, "nora@example.org"
+    own, stranger = shop.create_account("nora"), shop.create_account("stranger")
+    call("change_account", {"user": stranger, "email": email})
+    page = open_page(browsers, shop, "people", width=360)
+    search(page, email)
+    expect(page.get_by_role("heading", level=1)).to_have_text(stranger)
+
+    as_guest, unpaid = sell(shop, "Nora Berg", email), check_out(shop, own, email)
+    page.get_by_role("link", name="All orders and data of this address").click()
+    page.get_by_role("button", name="Download data").click()
+    modal = dialog(page, "Download the data")
+    expect(modal.get_by_label(own)).to_be_checked()
+    expect(modal.get_by_label(stranger)).not_to_be_checked()
+    with page.expect_download() as download:
+        modal.get_by_role("button", name="Download").click()
+    data = json.loads(download.value.path().read_text())
+    [account] = data["accounts"]
+    assert [each["id"] for each in data["orders"]] == [as_guest["id"]]
+    assert [each["id"] for each in account["orders"]] == [unpaid["id"]]
+    assert account["account"]["user"] == own
+
+    page.get_by_role("button", name="Erase data").click()
+    modal = dialog(page, "Erase the data")
+    modal.get_by_label("Type the email address").fill(email)
+    assert violations(page) == []
+    expect_to_fit(page)
+    modal.get_by_role("button", name="Erase data").click()
+    expect(modal).to_contain_text(f"Still open: order {unpaid['number']}.")
+    expect(modal).to_contain_text("Already erased: the details in the guest orders.")
+    call("cancel_order", {"order": unpaid["id"]})
+    modal.get_by_role("button", name="Erase data").click()
+
+    expect(modal).to_be_hidden()
+    report = page.locator("#view .notice")
+    expect(report).to_contain_text(
+        re.compile(f"Erased: .*{own}.*Not erased: .*{stranger}")
+    )
+    expect(page.locator("#view")).not_to_contain_text(re.compile("Berg|Lovelace"))
+    assert violations(page) == []
+    assert call("get_account", {"user": stranger})["email"] == email
+    assert call("get_order", {"order": unpaid["id"]})["user"] == "~"
 
 
 def test_the_list_is_searched_and_continued(browsers, shop):

@@ -74,16 +74,20 @@ def open_deletion(page):
     return dialog(page, "Delete the account")
 
 
-def test_erasing_a_guest_names_only_that_guests_unpaid_orders(browsers, shop):
+def test_erasure_names_only_the_unpaid_orders_that_it_covers(browsers, shop):
     email = "guest@example.org"
     pay(shop, ship_to_guest(shop, email))
-    ship_to_account(shop, shop.create_account(), email)
+    of_account = ship_to_account(shop, shop.create_account(), email)
     ship_to_guest(shop, "other@example.org")
     order = ship_to_guest(shop, email)
     page = open_order(browsers, shop, order)
     page.get_by_role("link", name="View customer").click()
 
-    expect(open_erasure(page)).to_contain_text(debt(order))
+    modal = open_erasure(page)
+    expect(modal.get_by_text(debt(of_account))).to_be_visible()
+    modal.get_by_role("checkbox").uncheck()
+    expect(modal.get_by_text(debt(of_account))).to_be_hidden()
+    expect(modal.get_by_text(debt(order))).to_be_visible()
 
 
 def test_erasing_an_order_without_an_email_address_names_its_debt(browsers, shop):

@@ -1,9 +1,8 @@
 // @ts-check
-// The page of one buyer: everything that was ordered with an email address.
+// The page of one buyer: the orders and the accounts that have an email address.
 
 import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
-import { dataButtons } from "../orders/guest_data.js";
 import { findOrders } from "../orders/order_api.js";
 import { card, contactLines } from "../orders/order_detail.js";
 import { customerUrl, isGuest } from "../orders/order_labels.js";
@@ -13,11 +12,14 @@ import { backLink, tile } from "../widgets/sections.js";
 import { findBuyers } from "./buyer_api.js";
 import { formatSpent, INCOMPLETE } from "./buyer_list.js";
 import { ORDERS_MAX, ordersSection } from "./customer_detail.js";
+import { accountsWith, dataButtons } from "./personal_data.js";
 
 /** The view of one buyer. It calls `retitle()` once it knows the buyer's name. */
 export class BuyerDetail {
   backLink = backLink("Customers", "#people");
-  element = h("div", { class: "stack" }, h("p", { class: "muted", role: "status" }, "Loading …"));
+  #report = h("div", { role: "status", tabindex: "-1", hidden: true });
+  #content = h("div", { class: "stack" }, h("p", { class: "muted", role: "status" }, "Loading …"));
+  element = h("div", { class: "stack" }, this.#report, this.#content);
 
   /**
    * @param {string} email
@@ -52,46 +54,45 @@ export class BuyerDetail {
       this.title = buyer?.name ?? email;
       this.retitle();
       setChildren(
-        this.element,
+        this.#content,
         totals.incomplete && h("p", { class: "notice" }, INCOMPLETE),
         h(
           "div",
           { class: "two-columns" },
           h("div", {}, summary, ordersSection(shop, page, email)),
-          h("div", { class: "order-side" }, this.#cards(buyer, orders, Boolean(page.next))),
+          h("div", { class: "order-side" }, this.#cards(buyer, orders, totals.accounts)),
         ),
       );
-    }, showReadErrorIn(this.element));
+    }, showReadErrorIn(this.#content));
   }
 
   /**
    * @param {Api.BuyerSummary | undefined} buyer
    * @param {Api.Order[]} orders the newest orders
-   * @param {boolean} hasOlder
+   * @param {Api.FoundAccount[]} found the accounts that match the address
    */
-  #cards(buyer, orders, hasOlder) {
-    const users = [...new Set(orders.map(({ user }) => user))];
-    const accounts = users.filter((user) => !isGuest(user));
+  #cards(buyer, orders, found) {
+    const users = orders.map(({ user }) => user).filter((user) => !isGuest(user));
+    const accounts = new Set([...users, ...accountsWith(found, this.email)]);
     const { name, phone, address_label: address } = buyer ?? {};
     const details = [
       contactLines({ name, phone, address, email: this.email }),
-      accounts.map((user) =>
+      [...accounts].map((user) =>
         h("p", {}, "Account ", h("a", { href: customerUrl(user) }, h("bdi", {}, user))),
       ),
     ];
-    const advice =
-      "Customers download their account's data themselves. To erase an account's orders, open " +
-      "the account and delete it.";
-    // An address without orders may still be in the list of unsubscribed addresses.
-    const mayHaveGuestData = hasOlder || users.some(isGuest) || orders.length === 0;
-    const data = [
-      mayHaveGuestData && dataButtons(this.email, () => location.replace("#people")),
-      accounts.length > 0 && h("p", { class: "muted small" }, advice),
-    ];
+    const buttons = dataButtons(this.email, (report) => this.#onErased(report));
     const padded = { class: "card-pad stack-s wrap-anywhere" };
     return [
       card("contact", "Contact", h("div", padded, details)),
-      data.some(Boolean) && card("data", "Personal data", h("div", padded, data)),
+      card("data", "Personal data", h("div", padded, buttons)),
     ];
+  }
+
+  async #onErased(/** @type {HTMLElement} */ report) {
+    setChildren(this.#report, report);
+    this.#report.hidden = false;
+    await this.opened();
+    this.#report.focus();
   }
 }

@@ -7,9 +7,10 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
+import { loadAccountData, saveData } from "../orders/data_files.js";
 import { loadDebtWarning, possibleDebtWarning } from "../orders/debt_warning.js";
 import { findOrders } from "../orders/order_api.js";
-import { orderName, statusBadges } from "../orders/order_labels.js";
+import { buyerUrl, orderName, statusBadges } from "../orders/order_labels.js";
 import { errorNotice, showErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
@@ -72,10 +73,12 @@ export class CustomerDetail {
       );
     // Staff change their own account as customers do, with their current password.
     const isOwn = user === this.account.user;
+    const seesOrders = this.account.hasPermission("orders");
     setChildren(
       this.menu.list,
       !isOwn && button("Change email …", () => this.#changeEmail(email)),
       sessions > 0 && button("Log out everywhere …", () => this.#logOut()),
+      seesOrders && button("Download data …", () => this.#download()),
       !isOwn &&
         button(
           "Delete account …",
@@ -94,7 +97,7 @@ export class CustomerDetail {
       this.accountCard,
       h(
         "section",
-        { class: "card card-pad", "aria-label": "Account" },
+        { class: "card card-pad stack-s", "aria-label": "Account" },
         h(
           "dl",
           { class: "facts wide customer-facts" },
@@ -102,6 +105,9 @@ export class CustomerDetail {
           fact("Customer since", this.shop.formatDateTime(since)),
           fact("Logged in", sessions ? `On ${plural(sessions, "device")}` : "No"),
         ),
+        email &&
+          seesOrders &&
+          h("p", {}, h("a", { href: buyerUrl(email) }, "All orders and data of this address")),
       ),
     );
   }
@@ -184,6 +190,19 @@ export class CustomerDetail {
     copy.focus();
   }
 
+  #download() {
+    openFormDialog({
+      title: `Download the data of ${this.user}?`,
+      description:
+        "The file has the account's details, cart, orders, invoices, credit notes, withdrawals " +
+        "and product reviews, without staff notes. Make sure that the person who asked owns the " +
+        "account.",
+      confirmLabel: "Download",
+      send: () => loadAccountData(this.user),
+      done: (data) => saveData(data, this.user),
+    });
+  }
+
   async #delete() {
     openFormDialog({
       title: `Delete the account of ${this.user}?`,
@@ -193,9 +212,9 @@ export class CustomerDetail {
       description:
         "This cannot be undone. The customer will be logged out, and their login, cart and " +
         "email address deleted. Their orders stay in your records, with names and addresses " +
-        "removed. Their product reviews are erased too, within an hour. Ship or cancel any open " +
-        "orders first. If the customer has unsubscribed, search Customers for the email " +
-        "address afterwards, and click Erase data.",
+        "removed. Their product reviews are erased too, within a minute. Ship or cancel any open " +
+        "orders first. To also erase the orders that they placed as a guest, and the record that " +
+        "they have unsubscribed, use Erase data on the page of their email address instead.",
       fields: [
         new TextField("typed", `Type ${this.user} to confirm`, {
           missing: "Type the username to confirm.",

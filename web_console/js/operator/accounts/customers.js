@@ -12,6 +12,7 @@ import { attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField, section, table } from "../widgets/sections.js";
 import { findBuyers } from "./buyer_api.js";
 import { buyerList } from "./buyer_list.js";
+import { accountsWith } from "./personal_data.js";
 
 const ORDERS_MAX = 100; // The number of orders that a customer search looks through.
 
@@ -80,6 +81,10 @@ export class Customers {
       const hasBuyers = page?.buyers?.length > 0;
       const customers = await this.#lookUp(text, hasBuyers);
       if (isOutdated()) return;
+      // Accounts that only resemble the text do not keep a single better match from opening.
+      const best = [...customers.keys()];
+      addAccounts(customers, page);
+      const results = best.length > 0 ? best : [...customers.keys()];
       const hasList = hasBuyers || page?.without_email?.length > 0;
       setChildren(this.buyers, hasList && buyerList(this.shop, text, page));
       if (hasList && customers.size === 0) this.results.replaceChildren();
@@ -89,10 +94,7 @@ export class Customers {
       const [account] = customers.values();
       const isOther = ({ name }) => name !== account?.name;
       if (hasBuyers || page?.without_email?.some(isOther)) announce("Customers found.");
-      else if (customers.size === 1) location.hash = customerUrl([...customers.keys()][0]);
-      // The page also serves an address without orders.
-      else if (seesOrders && customers.size === 0 && /^\S+@\S+$/.test(text))
-        location.hash = buyerUrl(normaliseEmail(text));
+      else if (results.length === 1) location.hash = customerUrl(results[0]);
     };
     await attemptAsBusy(this.find, search, showErrorIn(this.problem));
   }
@@ -133,12 +135,7 @@ export class Customers {
             ? "Customers appear here once they have ordered with an email address or an account."
             : [
                 "No customers match your search. ",
-                this.account.hasPermission("orders") &&
-                  h(
-                    "a",
-                    { href: `#orders?${new URLSearchParams({ show: "all", find: text })}` },
-                    "Search orders",
-                  ),
+                this.account.hasPermission("orders") && otherPlaces(text),
               ],
         ),
       );
@@ -158,4 +155,26 @@ export class Customers {
     );
     if (text) announce(`${plural(customers.size, "customer")} found.`);
   }
+}
+
+/** Add the accounts that a search has found, except those whose address has a row as a buyer. */
+function addAccounts(customers, { accounts = [], buyers = [] }) {
+  const listed = buyers.flatMap(({ email }) => accountsWith(accounts, email));
+  for (const { user, email } of accounts) {
+    if (customers.has(user) || !listed.includes(user))
+      customers.set(user, { email, ...customers.get(user) });
+  }
+}
+
+/** Create the links to the other places that may know a text for which no customer was found. */
+function otherPlaces(text) {
+  const orders = `#orders?${new URLSearchParams({ show: "all", find: text })}`;
+  return [
+    h("a", { href: orders }, "Search orders"),
+    /^\S+@\S+$/.test(text) && [
+      ". The address may still have unsubscribed, or sent a withdrawal: ",
+      h("a", { href: buyerUrl(normaliseEmail(text)) }, "download or erase that data"),
+      ".",
+    ],
+  ];
 }

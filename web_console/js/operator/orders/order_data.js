@@ -6,8 +6,8 @@ import { api } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
+import { buttonPair, loadData, saveData } from "./data_files.js";
 import { debtWarning } from "./debt_warning.js";
-import { buttonPair, loadData, saveData } from "./guest_data.js";
 import { copiesNotice } from "./order_copies.js";
 import { awaitsPaymentOnDelivery, isGuest, orderName } from "./order_labels.js";
 
@@ -42,10 +42,10 @@ export function orderDataButtons(order, account, onErased) {
     openFormDialog({
       title: `Erase the data of order ${name}?`,
       description:
-        "This cannot be undone. Names, addresses, the phone number, notes and personal texts are " +
-        "removed from this order, but not from the customer's other orders. Its product reviews " +
-        "are erased too, within an hour. Invoices and withdrawals keep the customer's details " +
-        "for as long as you must keep them.",
+        "This cannot be undone. Names, addresses, the phone number, notes, personal texts and a " +
+        "typed payment reference are removed from this order, but not from the customer's other " +
+        "orders. Its product reviews are erased too, within a minute. Invoices and withdrawals " +
+        "keep the customer's details for as long as you must keep them.",
       notice: [isOwed && debtWarning([order]), relatedOrdersWarning(order)],
       confirmLabel: "Erase data",
       danger: true,

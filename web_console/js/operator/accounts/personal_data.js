@@ -1,0 +1,236 @@
+// @ts-check
+// The dialogs in which staff download and erase the data that belongs to an email address.
+
+import { ApiError, api } from "../../lib/api.js";
+import { h, setChildren } from "../../lib/dom.js";
+import { isolateText } from "../../lib/format.js";
+import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
+import { buttonPair, loadAccountData, loadData, saveData } from "../orders/data_files.js";
+import { loadDebtWarning } from "../orders/debt_warning.js";
+import { findNewestOrders, getOrder } from "../orders/order_api.js";
+import { isGuest, listOrders } from "../orders/order_labels.js";
+import { showReadErrorIn } from "../widgets/error_notice.js";
+import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { Submission } from "../widgets/requests.js";
+import { formatList } from "../widgets/words.js";
+import { findBuyers } from "./buyer_api.js";
+
+/**
+ * @typedef {object} Person
+ * @property {string} email
+ * @property {boolean} hasGuestOrders
+ * @property {CheckboxField[]} accounts a box for each account, named after it
+ */
+
+const KEPT =
+  "Invoices and withdrawals keep the customer's details for as long as you must keep them.";
+
+/**
+ * Create the buttons that download and erase an address's data.
+ *
+ * @param {string} email
+ * @param {(report: HTMLElement) => void} onErased gets a notice of what is gone and what remains
+ */
+export function dataButtons(email, onErased) {
+  const submission = new Submission();
+  const problem = h("div", { role: "alert" });
+  /** @param {(person: Person) => unknown} open */
+  const onClick = (open) => (/** @type {{ currentTarget: Element }} */ event) => {
+    problem.replaceChildren();
+    const findAndOpen = async () => open(await findPerson(email));
+    return submission.run(event.currentTarget, findAndOpen, showReadErrorIn(problem));
+  };
+  const erase = onClick((person) => confirmErasure(person, onErased));
+  const buttons = buttonPair(onClick(confirmDownload), erase);
+  return h("div", {}, problem, h("div", { class: "row-s" }, buttons));
+}
+
+/**
+ * Return the usernames of the accounts that have an address as their own.
+ *
+ * @param {Api.FoundAccount[]} found the accounts that a search for the address has found
+ * @param {string} email
+ */
+export function accountsWith(found, email) {
+  return found.filter((each) => isSameAddress(each.email ?? "", email)).map(({ user }) => user);
+}
+
+function isSameAddress(/** @type {string} */ one, /** @type {string} */ other) {
+  return normaliseEmail(one).toLowerCase() === normaliseEmail(other).toLowerCase();
+}
+
+/** @returns {Promise<Person>} */
+async function findPerson(/** @type {string} */ email) {
+  const [found, orders] = await Promise.all([
+    findBuyers({ text: email }),
+    findNewestOrders({ buyer: email }, Infinity),
+  ]);
+  const buyers = orders.map(({ user }) => user);
+  const holders = accountsWith(found.accounts, email);
+  const users = new Set([...buyers.filter((user) => !isGuest(user)), ...holders]);
+  const accounts = [...users].map((user) => {
+    const checked = buyers.includes(user);
+    const hint = describeAccount(checked, holders.includes(user));
+    return new CheckboxField(user, isolateText(user), { checked, hint });
+  });
+  return { email, hasGuestOrders: buyers.some(isGuest), accounts };
+}
+
+function describeAccount(/** @type {boolean} */ hasOrdered, /** @type {boolean} */ hasAddress) {
+  if (!hasOrdered)
+    return "It has this address, but has not ordered with it. Anybody can enter any address.";
+  if (hasAddress) return "It has this address, and has ordered with it.";
+  return "It has ordered with this address, but does not have it as its own. Check whose it is.";
+}
+
+function tickedUsers(/** @type {Person} */ { accounts }) {
+  return accounts.filter((box) => box.value).map(({ name }) => name);
+}
+
+/** Create the group of the accounts' boxes, or return false if there are none. */
+function accountChoice(/** @type {Person} */ { accounts }, /** @type {string} */ legend) {
+  const boxes = accounts.map(({ element }) => element);
+  return (
+    boxes.length > 0 &&
+    h("fieldset", { class: "stack-s wrap-anywhere" }, h("legend", {}, legend), boxes)
+  );
+}
+
+function confirmDownload(/** @type {Person} */ person) {
+  const { email } = person;
+  openFormDialog({
+    title: `Download the data of ${isolateText(email)}?`,
+    description:
+      "The file has the orders that were placed as a guest, with their invoices, credit notes, " +
+      "withdrawals and product reviews, but without staff notes. Send it only to this email " +
+      "address, because the person who asked may be somebody else.",
+    content: accountChoice(person, "Also include these accounts"),
+    confirmLabel: "Download",
+    send: async () => ({
+      ...(await loadData("/guests/export", { email })),
+      accounts: await Promise.all(tickedUsers(person).map(loadAccountData)),
+    }),
+    done: (data) => saveData(data, email),
+  });
+}
+
+/**
+ * @param {Person} person
+ * @param {(report: HTMLElement) => void} onErased
+ */
+async function confirmErasure(person, onErased) {
+  const { email } = person;
+  const erasure = new Erasure(person);
+  const progress = h("div", { role: "status" });
+  const typed = new TextField("typed", "Type the email address to confirm", {
+    ...EMAIL_INPUT,
+    check: (/** @type {string} */ text) =>
+      !isSameAddress(text, email) && `Type ${isolateText(email)} to confirm.`,
+  });
+  openFormDialog({
+    title: `Erase the data of ${isolateText(email)}?`,
+    notice: await loadDebtWarnings(person),
+    description:
+      "This cannot be undone. Names, addresses, personal texts, staff notes and typed payment " +
+      "references are removed from all orders that were placed as a guest, and their private " +
+      `links stop working. Their product reviews are erased too, within a minute. ${KEPT} The ` +
+      "address also leaves the list of unsubscribed addresses, so remove it from your newsletter " +
+      "first.",
+    fields: [typed],
+    content: [accountChoice(person, "Also delete these accounts"), typed.element, progress],
+    confirmLabel: "Erase data",
+    danger: true,
+    cancelLabel: "Keep data",
+    send: async () => {
+      try {
+        await erasure.run();
+      } catch (error) {
+        if (erasure.erased.length > 0) {
+          setChildren(progress, h("p", {}, `Already erased: ${formatList(erasure.erased)}.`));
+          onErased(erasure.report());
+        }
+        throw error;
+      }
+    },
+    done: () => onErased(erasure.report()),
+  });
+}
+
+/** Resolve to the warnings about debts. An account's is shown while its box is ticked. */
+function loadDebtWarnings(/** @type {Person} */ { email, accounts }) {
+  const ofAccounts = accounts.map(async ({ name, input }) => {
+    const warning = await loadDebtWarning({ user: name });
+    if (!warning) return null;
+    const element = h("div", { hidden: !input.checked }, warning);
+    input.addEventListener("change", () => element.toggleAttribute("hidden", !input.checked));
+    return element;
+  });
+  const ofGuests = loadDebtWarning({ buyer: email }, ({ user }) => isGuest(user));
+  return Promise.all([ofGuests, ...ofAccounts]);
+}
+
+/** Erases the guests' orders and then each ticked account, and remembers what is gone. */
+class Erasure {
+  /** @type {Set<string>} */
+  #deleted = new Set();
+  #hasErasedGuests = false;
+  #person;
+
+  constructor(/** @type {Person} */ person) {
+    this.#person = person;
+  }
+
+  /** Erase whatever is left. It can be repeated after a failure. */
+  async run() {
+    const body = { email: this.#person.email };
+    const { erased } = await api("POST", "/guests/erase", { body }).catch(nameOpenOrders);
+    // The response to an earlier attempt may have been lost.
+    this.#hasErasedGuests ||= erased > 0 || this.#person.hasGuestOrders;
+    for (const user of tickedUsers(this.#person)) {
+      if (this.#deleted.has(user)) continue;
+      await api("DELETE", "/account", { body: { user } }).catch((error) =>
+        error.code === "not_found" ? null : nameOpenOrders(error),
+      );
+      this.#deleted.add(user);
+    }
+  }
+
+  /** The things that have been erased, in words. */
+  get erased() {
+    const guests = this.#hasErasedGuests ? ["the details in the guest orders"] : [];
+    return [...guests, ...[...this.#deleted].map(nameAccount)];
+  }
+
+  /** Create the notice of what is gone, and what remains. */
+  report() {
+    const users = this.#person.accounts.map(({ name }) => name);
+    const left = users.filter((user) => !this.#deleted.has(user)).map(nameAccount);
+    const lines = [
+      this.erased.length > 0
+        ? `Erased: ${formatList(this.erased)}.`
+        : "No order or account was erased.",
+      left.length > 0 && `Not erased: ${formatList(left)}.`,
+      `The address is not on the list of unsubscribed addresses. ${KEPT}`,
+    ];
+    const paragraphs = lines.map((line) => line && h("p", {}, line));
+    return h("div", { class: "notice" }, h("div", { class: "stack-s wrap-anywhere" }, paragraphs));
+  }
+}
+
+function nameAccount(/** @type {string} */ user) {
+  return `the account ${isolateText(user)} with the details in its orders`;
+}
+
+/**
+ * Throw an erasure's error again, with the numbers of any open orders that have caused it.
+ *
+ * @param {ApiError} error
+ * @returns {Promise<never>}
+ */
+async function nameOpenOrders(error) {
+  /** @type {string[] | undefined} */
+  const ids = error.details?.orders;
+  if (!ids) throw error;
+  const open = await Promise.all(ids.map((id) => getOrder(id).catch(() => ({ id }))));
+  throw new ApiError(error.code, `${error.message} Still open: ${listOrders(open)}.`);
+}
