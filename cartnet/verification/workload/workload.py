@@ -12,6 +12,7 @@ from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.clerks.copier import Copier
 from cartnet.verification.workload.clerks.maker import Maker
+from cartnet.verification.workload.clerks.mover import Mover
 from cartnet.verification.workload.clerks.shipper import Shipper
 from cartnet.verification.workload.clerks.swapper import Swapper
 from cartnet.verification.workload.device import Device
@@ -131,7 +132,7 @@ class Workload:
             self._accountant = Accountant(context, profile)
             # An importer's limits assume that the items' size does not change.
             makers = () if profile.imports else (Maker,)
-            for kind in (Clerk, Copier, *makers, Shipper, Swapper):
+            for kind in (Clerk, Copier, *makers, Shipper, Swapper, Mover):
                 context = self._context(self._register_host(kind.role))
                 self._clerks.append(kind(context, profile))
         self._reviewer: Reviewer | None = None
