@@ -7,6 +7,7 @@ import re
 import urllib.request
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -99,6 +100,9 @@ class StandaloneConsoleTests(SynchronousTestCase):
         try:
             with urllib.request.urlopen(url, timeout=CONDITION_SECONDS_MAX) as response:
                 return bool(json.load(response) == {"status": "ready"})
+        except HTTPError as error:
+            error.close()
+            return False
         except OSError:
             return False
 

@@ -9,6 +9,7 @@ import sys
 import urllib.request
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -139,5 +140,8 @@ class PaymentsTests(SynchronousTestCase):
                 url, data, timeout=CONDITION_SECONDS_MAX
             ) as response:
                 return str(response.read().decode())
+        except HTTPError as error:
+            error.close()
+            return ""
         except OSError:
             return ""

@@ -212,6 +212,7 @@ def test_changed_offsite_key_is_a_warning_until_the_next_chain(shop, owner, tmp_
         title = "there is a warning about the off-site backup"
         owner.expect_start(title, "encrypted with another key")
         owner.wait_for_ping()
+        eventually(lambda: [*bucket.glob("*/*/base/contents")][1:], "a second chain")
         cluster.stop()
         start(cluster)
 
