@@ -37,12 +37,14 @@ class AccountExport(Export):
     ) -> None:
         super().__init__(routes, context)
         self._user = context.args.user
+        self._alias: str | None = None
 
     async def read_page(self) -> AccountData:
         if is_guest(self._user):
             UNKNOWN_ACCOUNT.raise_()
         account = await self._fetch(GET_ACCOUNT, AccountArgs(self._user))
         self._user = account.user  # The caller may have used another letter case.
+        self._alias = account.alias
         page = await self._read_lists()
         is_first = self._before is None
         return AccountData(
@@ -58,7 +60,7 @@ class AccountExport(Export):
 
     @override
     def _is_own_order(self, order: Order) -> bool:
-        return order.user == self._user
+        return order.user in (self._user, self._alias or self._user)
 
     @override
     async def _is_own_withdrawal(self, withdrawal: Withdrawal) -> bool:

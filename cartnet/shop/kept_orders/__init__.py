@@ -5,7 +5,6 @@ Read in this order::
     calls.py           ``keep_order``, and the internal calls to an account's shards
     rules.py           the commands that give an order to an account, and their rules
     handlers.py        handles these calls in a shard
-    other_shards.py    reaches an account's other shards from a balancer
     routes.py          routes ``keep_order``, and merges an account's lists of orders
     account_routes.py  deletes an account, or changes its address, on all its shards
 """

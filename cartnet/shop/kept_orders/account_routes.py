@@ -21,7 +21,7 @@ from cartnet.shop.accounts.other_shards import UNHANDLED
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
 from cartnet.shop.kept_orders import calls
-from cartnet.shop.kept_orders.other_shards import reach
+from cartnet.shop.orders.other_shards import reach
 from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:

@@ -45,10 +45,6 @@ class OwnerArgs(Arguments, frozen=True):
     owner: SingleLine
 
 
-class OwnedOrderArgs(OwnerArgs, frozen=True):
-    order: OrderId
-
-
 class ListOwnedArgs(OwnerArgs, frozen=True):
     """Selects a page of orders, which begins below the position ``before``."""
 
@@ -89,16 +85,6 @@ ADD_OTHER_SHARD: Final = Call(
     since=versions.V15,
 )
 
-GET_OWNED_ORDER: Final = Call(
-    "get_owned_order",
-    OwnedOrderArgs,
-    "replica",
-    response=PlacedOrder,
-    is_read=True,
-    group="shard",
-    since=versions.V15,
-)
-
 LIST_OWNED_ORDERS: Final = Call(
     "list_owned_orders",
     ListOwnedArgs,
@@ -127,7 +113,6 @@ CHANGE_OWNED_EMAIL: Final = Call(
 CALLS: Final = (
     KEEP_ORDER,
     ADD_OTHER_SHARD,
-    GET_OWNED_ORDER,
     LIST_OWNED_ORDERS,
     LIST_OPEN_OWNED_ORDERS,
     CHANGE_OWNED_EMAIL,

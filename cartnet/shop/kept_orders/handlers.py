@@ -11,6 +11,7 @@ from cartnet.shop.customers.email_change import correct_open_orders
 from cartnet.shop.customers.results import OpenOrders
 from cartnet.shop.kept_orders import calls, rules
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.calls import GET_OWNED_ORDER, OwnedOrderArgs
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.results import Orders, PlacedOrder, as_placed
 from cartnet.shop.orders.search.criteria import OrderPosition
@@ -37,7 +38,7 @@ class KeptOrderHandlers:
         self._dispatcher = dispatcher
         dispatcher.serve(calls.KEEP_ORDER, self._keep)
         dispatcher.serve(calls.ADD_OTHER_SHARD, self._add_shard)
-        dispatcher.serve(calls.GET_OWNED_ORDER, self._get)
+        dispatcher.serve(GET_OWNED_ORDER, self._get)
         dispatcher.serve(calls.LIST_OWNED_ORDERS, self._list)
         dispatcher.serve(calls.LIST_OPEN_OWNED_ORDERS, self._list_open)
         dispatcher.serve(calls.CHANGE_OWNED_EMAIL, self._change_email)
@@ -71,7 +72,7 @@ class KeptOrderHandlers:
         assert isinstance(account, AccountDetails)
         return account
 
-    async def _get(self, context: RequestContext[calls.OwnedOrderArgs]) -> PlacedOrder:
+    async def _get(self, context: RequestContext[OwnedOrderArgs]) -> PlacedOrder:
         args = context.args
         return await self._dispatcher.read_linearizable(
             context, lambda tables: _read_order(tables, args.owner, args.order)

@@ -10,14 +10,14 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.kept_orders import calls
-from cartnet.shop.kept_orders.other_shards import (
+from cartnet.shop.kept_orders.rules import HAS_ACCOUNT, NO_ACCOUNT
+from cartnet.shop.orders import calls as order_calls
+from cartnet.shop.orders.merged_pages import Page, merge_pages
+from cartnet.shop.orders.other_shards import (
     look_elsewhere,
     reach,
     read_own_account,
 )
-from cartnet.shop.kept_orders.rules import HAS_ACCOUNT, NO_ACCOUNT
-from cartnet.shop.orders import calls as order_calls
-from cartnet.shop.orders.merged_pages import Page, merge_pages
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.sessions.users import is_guest
 

@@ -92,6 +92,12 @@ class GetOrderArgs(Arguments, frozen=True):
     order: OrderId
 
 
+class OwnedOrderArgs(GetOrderArgs, frozen=True):
+    """Selects an order, if it belongs to the account with the alias ``owner``."""
+
+    owner: SingleLine
+
+
 class ViewOrderArgs(GetOrderArgs, frozen=True):
     access_key: LinkSecret
 
@@ -444,6 +450,16 @@ GET_ORDER: Final = Call(
     direct=True,
 )
 
+GET_OWNED_ORDER: Final = Call(
+    "get_owned_order",
+    OwnedOrderArgs,
+    "replica",
+    response=PlacedOrder,
+    is_read=True,
+    group="shard",
+    since=versions.V15,
+)
+
 VIEW_ORDER: Final = Call(
     "view_order",
     ViewOrderArgs,
@@ -697,6 +713,7 @@ LIST_EVENTS: Final = Call(
 CALLS: Final = (
     LIST_ORDERS,
     GET_ORDER,
+    GET_OWNED_ORDER,
     VIEW_ORDER,
     CANCEL_ORDER,
     FIND_ORDERS,

@@ -15,8 +15,8 @@ from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.api.sender import send_raw
-from cartnet.shop.kept_orders.other_shards import read_own_order
 from cartnet.shop.orders import calls as order_calls
+from cartnet.shop.orders.other_shards import read_own_order
 from cartnet.shop.payments import calls, move_target
 from cartnet.shop.payments.records import Payment
 from cartnet.shop.payments.results import (

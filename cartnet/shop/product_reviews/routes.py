@@ -10,8 +10,8 @@ from msgspec.structs import replace
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.page_revision import PageCaller
-from cartnet.shop.kept_orders.other_shards import read_own_order
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, ViewOrderArgs
+from cartnet.shop.orders.other_shards import read_own_order
 from cartnet.shop.product_reviews import calls
 from cartnet.shop.product_reviews.eligibility import (
     REFUSALS,

@@ -22,6 +22,7 @@ from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.currencies import DECIMALS_MAX, ISO_DECIMALS
 from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.shop.accounts.calls import TOKEN_DAYS_DEFAULT
+from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
 from cartnet.shop.addresses.calls import ADDRESS_FIELD_CHARACTERS_MAX
 from cartnet.shop.addresses.mail_addresses import ADDRESS_BYTES_MAX
 from cartnet.shop.addresses.model import EU_COUNTRIES
@@ -98,6 +99,7 @@ CONSTANTS: Final[dict[str, object]] = {
     "KEY_SECONDS_MAX": limits.KEY_SECONDS_MAX,
     "WEBSOCKETS_PER_SESSION_MAX": WEBSOCKETS_PER_SESSION_MAX,
     # Accounts
+    "ALIAS_PREFIX": ALIAS_PREFIX,
     "GUEST_PREFIX": GUEST_PREFIX,
     "MAIL_ADDRESS_BYTES_MAX": ADDRESS_BYTES_MAX,
     "OPERATOR": OPERATOR,

@@ -21,6 +21,7 @@ import { footer } from "./footer.js";
 import { header } from "./header.js";
 import { Inventory } from "./items/inventory.js";
 import { markCurrentLinks } from "./menu.js";
+import { GuestOrders } from "./orders/guest_orders.js";
 import { UnpaidOrder } from "./orders/unpaid_order.js";
 import { Pages } from "./pages.js";
 import { currentRoute, navigate, replaceUrl, searchedText, startRouter, urlFor } from "./router.js";
@@ -36,6 +37,7 @@ const inventory = new Inventory(socket);
 const cart = new Cart(socket, session, inventory);
 const checkout = new Checkout(session, cart, new LastArrival(settings));
 const cartMerge = new CartMerge({ session, cart, checkout });
+const guestOrders = new GuestOrders(session);
 const unpaidOrder = new UnpaidOrder(session, checkout);
 const wideScreen = matchMedia("(min-width: 64rem)");
 
@@ -52,6 +54,7 @@ const shop = {
   cart,
   checkout,
   cartMerge,
+  guestOrders,
   unpaidOrder,
   add: null,
   showPage,

@@ -31,6 +31,7 @@ export function buyerFields(/** @type {Context} */ context) {
   const email = new TextField("contact.email", "Email address", { ...EMAIL_INPUT, maxlength });
   const phone = new TextField("contact.phone", "Phone number", { type: "tel", maxlength });
   const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
+  const owner = ownerField();
   const note = new TextField("contact.note", "Customer note", {
     maxlength: NOTE_CHARACTERS_MAX,
     lines: 2,
@@ -66,6 +67,7 @@ export function buyerFields(/** @type {Context} */ context) {
     note.showValue(order.contact?.note);
     vatId.showValue(order.vat_id);
     search.showValue("");
+    owner.show(undefined);
     earlier.element.hidden = true;
     more.open = Boolean(note.value || vatId.value);
     showAddresses(order);
@@ -85,6 +87,7 @@ export function buyerFields(/** @type {Context} */ context) {
     if (fill !== fills) return;
     const { address: own, other_addresses: others = [], vat_id, ...contact } = details;
     show({ contact: { ...contact, note: note.value }, address: own, vat_id });
+    owner.show(found.user);
     const all = [own, ...others];
     earlier.setChoices(all.map((each, index) => [index, addressLine(each ?? {})]));
     earlier.showValue(0);
@@ -99,15 +102,44 @@ export function buyerFields(/** @type {Context} */ context) {
 
   return {
     fields: [name, email, phone, notify, note, vatId, ...billing.fields, ...address.fields],
-    content: [search.element, fieldRow(name, email, phone), notify.element, more],
+    content: [search.element, owner.element, fieldRow(name, email, phone), notify.element, more],
     address: address.element,
     place: address.place,
+    owner,
     draw() {
       billing.element.hidden = !hasBilling.value;
       drawNotify();
     },
     show,
     showBuyer: (/** @type {string} */ email) => pick({ email }),
+  };
+}
+
+/** Create the box that gives the order to the account that was picked in the search. */
+function ownerField() {
+  const box = new CheckboxField("", "Add the order to the account");
+  const label = h("bdi", { class: "wrap-anywhere" });
+  const text = /** @type {ChildNode} */ (box.input.nextSibling);
+  text.replaceWith(h("span", {}, text.textContent, " ", h("strong", {}, label)));
+  box.element.hidden = true;
+  /** @type {string | undefined} */
+  let picked;
+  return {
+    element: box.element,
+    /** The argument `user` of `create_order`. */
+    get user() {
+      return box.value && !box.element.hidden ? picked : undefined;
+    },
+    show(/** @type {string | undefined} */ user) {
+      picked = user;
+      label.textContent = user ?? "";
+      box.showValue(user);
+    },
+    untick: () => box.showValue(false),
+    /** An addition or a successor belongs to its original's owner, so it offers no choice. */
+    draw(/** @type {boolean} */ isInherited) {
+      box.element.hidden = !picked || isInherited;
+    },
   };
 }
 

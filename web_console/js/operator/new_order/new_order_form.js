@@ -8,7 +8,7 @@ import { normaliseEmail } from "../../lib/input.js";
 import { totalParts } from "../../lib/invoice.js";
 import { storeRequest } from "../orders/new_order_request.js";
 import { includedTaxes } from "../orders/order_detail.js";
-import { errorNotice } from "../widgets/error_notice.js";
+import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { fieldRow } from "../widgets/fields.js";
 import { showFieldError } from "../widgets/form_dialog.js";
 import { OrderAddition } from "./new_order_addition.js";
@@ -19,6 +19,7 @@ import { OrderLines } from "./new_order_lines.js";
 import { OrderTerms } from "./new_order_terms.js";
 
 const NEW_TOTAL = "The total has changed. Check it, and create the order again.";
+const NO_ACCOUNT = "account_unavailable";
 const NOT_REPLACEABLE =
   /^(not_cancelled|already_replaced|is_exchange|payment_(refunded|moved|not_movable|differs))$/;
 
@@ -116,6 +117,7 @@ export class OrderForm {
     for (const row of rows) row.draw();
     const hasParcel = !rows.length || rows.some(({ item }) => item.requires_shipping !== false);
     this.buyer.draw();
+    this.buyer.owner.draw(Boolean(this.copy.link.replaces || this.addition.original));
     const hasLineDiscount = rows.some(({ discount }) => discount.value);
     terms.draw({
       hasParcel,
@@ -198,6 +200,7 @@ export class OrderForm {
     const { field: path, reason } = error.details;
     if (this.copy.link.replaces && NOT_REPLACEABLE.test(reason))
       return setChildren(this.problem, this.copy.refusal(error.message));
+    if (reason === NO_ACCOUNT) return setChildren(this.problem, this.#offerGuestOrder());
     if (this.addition.showShippingRefusal(error)) return;
     const refusal = this.addition.refusal(error);
     if (refusal) return setChildren(this.problem, refusal);
@@ -212,6 +215,17 @@ export class OrderForm {
     else showFieldError(field, error);
     field.element.closest("details")?.setAttribute("open", "");
     if (isFocused) field.input.focus();
+  }
+
+  /** Create the notice that offers to do without an account whose shard is down. */
+  #offerGuestOrder() {
+    const onclick = () => {
+      this.buyer.owner.untick();
+      this.#submit();
+    };
+    const button = h("button", { class: "button small", onclick }, "Create as a guest's order");
+    const text = "No order was created. The customer can add a guest's order to the account later.";
+    return warningNotice("This account cannot be reached at the moment", text, button);
   }
 
   /** Name the product that no delivery carries, and say what staff can do. */
@@ -239,6 +253,7 @@ export class OrderForm {
       ...this.#read(),
       ...this.copy.link,
       ...this.addition.link,
+      user: this.buyer.owner.user,
       expected_total: quote.total,
     };
     // Texts change no amount, so quotes go without them.
@@ -280,8 +295,10 @@ export class OrderForm {
       }
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      const { code, details, isTransient } = error;
-      this.inputs.disabled = isTransient || (!!this.#unconfirmed && code === "unauthenticated");
+      const { code, details } = error;
+      // That refusal comes before anything is sent, but an earlier attempt may have succeeded.
+      const isOpen = details.reason === NO_ACCOUNT ? !!this.#unconfirmed : error.isTransient;
+      this.inputs.disabled = isOpen || (!!this.#unconfirmed && code === "unauthenticated");
       this.#unconfirmed = this.inputs.disabled ? request : null;
       if (request) storeRequest(this.user, this.#unconfirmed);
       for (const { item, stock } of details.shortages ?? [])

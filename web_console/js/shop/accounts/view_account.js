@@ -257,6 +257,7 @@ function downloadSection({ user }) {
       for (let next = ""; next !== null;) {
         const before = next && `&before=${encodeURIComponent(next)}`;
         const page = await api("GET", `/orders?limit=${PAGE_SIZE}${before}`);
+        if (page.missing_shards) throw new ApiError("unavailable", "Some orders are missing.");
         orders.push(...page.orders);
         next = page.next;
       }

@@ -15,7 +15,7 @@ import { emailField, passwordField, usernameErrors, usernameField } from "./cred
 const WRONG_CREDENTIALS = gettext("Incorrect username or password.");
 const WRONG_CODE = gettext("This code is wrong or was already used.");
 
-function loginForm({ cartMerge, session }, id, label) {
+function loginForm({ cartMerge, guestOrders, session }, id, label) {
   const username = usernameField(`${id}-username`);
   const password = passwordField(`${id}-password`);
   const code = field(
@@ -30,6 +30,7 @@ function loginForm({ cartMerge, session }, id, label) {
     failure: gettext("Login failed"),
     submit: async () => {
       const typed = code.input.value.trim() || undefined;
+      await guestOrders.beforeLogin();
       await cartMerge.aroundLogin(() => session.logIn(username.value, password.value, typed));
       password.clear();
       code.input.value = "";
@@ -51,7 +52,7 @@ function loginForm({ cartMerge, session }, id, label) {
   return { element, username: username.input, password: password.input };
 }
 
-function registerForm({ cartMerge, session, settings }) {
+function registerForm({ cartMerge, guestOrders, session, settings }) {
   const username = usernameField("register-username", gettext("A name, or your email address"));
   const password = passwordField("register-password", gettext("Password"), true);
   const email = emailField(
@@ -73,6 +74,7 @@ function registerForm({ cartMerge, session, settings }) {
         password: password.value,
         ...(email.value && { email: email.value }),
       };
+      await guestOrders.beforeLogin(); // A reused username may be on another shard.
       await cartMerge.aroundLogin(() => session.register(account, key));
       password.clear();
     },

@@ -13,8 +13,8 @@ export function isMovedToCart({ changes, user }) {
 }
 
 /** Return whether an order should have been paid straight after its checkout, and was not. */
-function isInterrupted({ status, clearing, payment_method: method }) {
-  return status === "unpaid" && !clearing && method?.id !== "bank_transfer";
+function isInterrupted({ status, clearing, payment_method: method, staff_entry: entry }) {
+  return status === "unpaid" && !clearing && !entry && method?.id !== "bank_transfer";
 }
 
 /**

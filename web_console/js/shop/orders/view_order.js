@@ -19,6 +19,7 @@ import { thumbnail } from "../picture.js";
 import { currentRoute, navigate, replaceUrl, urlFor } from "../router.js";
 import { CardPayment } from "./card_payment.js";
 import { changeOrderButton } from "./change_order.js";
+import { keepButton } from "./keep_button.js";
 import { additionsCard, loadAdditions } from "./order_additions.js";
 import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
 import { documentsCard } from "./order_documents.js";
@@ -183,7 +184,8 @@ export function orderView(shop) {
   /** Create the panel above the receipt, if the order's status needs one. */
   function statusPanel() {
     if (order.status === "unpaid") {
-      const ownerButtons = order.user === session.user && [
+      const mayCancel = order.user === session.user && !order.staff_entry;
+      const ownerButtons = mayCancel && [
         !settings.closed && changeButtonFor(order),
         actionButton(gettext("Cancel order"), "quiet", cancelOrder),
       ];
@@ -237,8 +239,9 @@ export function orderView(shop) {
         ),
         h(
           "div",
-          {},
+          { class: "row" },
           copyButton(link, gettext("Copy link"), { "data-focus": "copy", "data-link": link }),
+          keepButton(shop, order, view.reload),
         ),
       ),
     );
@@ -298,6 +301,7 @@ export function orderView(shop) {
         (awaitsShipment(order) ? SHIPMENT_MS : null)),
   });
   settings.subscribe(view.redraw);
+  shop.guestOrders.subscribe(view.reload);
   withdrawals.subscribe(view.redraw);
   // The settings may arrive after the order.
   settings.subscribe(() => {

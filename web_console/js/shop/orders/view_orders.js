@@ -12,23 +12,26 @@ import { orderTitle, statusBadge } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
 
 const PAGE_SIZE = 20;
+const INCOMPLETE_MS = 10_000;
 
 export function ordersView(shop) {
   const body = h("div", { class: "stack" });
   let orders = [];
   let next = null;
+  let isIncomplete = false;
   let older = []; // Orders loaded with "Show older orders".
 
   async function load(stale) {
     const page = await api("GET", `/orders?limit=${PAGE_SIZE}${stale ? "&stale=true" : ""}`);
     const last = page.orders.at(-1)?.id;
     // Keep the older orders, unless new ones have shifted the first page.
-    if (older.length === 0 || orders[PAGE_SIZE - 1]?.id !== last) {
+    if (older.length === 0 || isIncomplete || orders[PAGE_SIZE - 1]?.id !== last) {
       older = [];
       next = page.next;
     }
     orders = [...page.orders, ...older];
-    return orders;
+    isIncomplete = Boolean(page.missing_shards);
+    return [orders, isIncomplete];
   }
 
   async function loadMore(button) {
@@ -42,6 +45,7 @@ export function ordersView(shop) {
       older = [...older, ...page.orders];
       orders = [...orders, ...page.orders];
       next = page.next;
+      isIncomplete ||= Boolean(page.missing_shards);
       draw();
       body.querySelectorAll(".order-row")[first]?.focus();
     } catch (error) {
@@ -51,7 +55,7 @@ export function ordersView(shop) {
   }
 
   function draw() {
-    if (orders.length === 0) {
+    if (orders.length === 0 && !isIncomplete) {
       setChildren(
         body,
         h(
@@ -69,6 +73,12 @@ export function ordersView(shop) {
     }
     setChildren(
       body,
+      isIncomplete &&
+        h(
+          "p",
+          { class: "notice warn", role: "status" },
+          gettext("Some of your orders cannot be shown at the moment."),
+        ),
       h("ul", { class: "orders", role: "list" }, orders.map(orderRow)),
       next !== null &&
         h(
@@ -88,7 +98,9 @@ export function ordersView(shop) {
     );
   }
 
-  const view = orderLoader(shop, body, { load, draw, nextDelay: () => pollDelay(orders) });
+  const nextDelay = () => (isIncomplete ? INCOMPLETE_MS : pollDelay(orders));
+  const view = orderLoader(shop, body, { load, draw, nextDelay });
+  shop.guestOrders.subscribe(view.reload);
   return {
     ...view,
     element: h(

@@ -8,8 +8,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.identity import GET_ACCOUNT
 from cartnet.shop.api.sender import send, send_raw
-from cartnet.shop.kept_orders.calls import GET_OWNED_ORDER
-from cartnet.shop.orders.calls import GET_ORDER
+from cartnet.shop.orders.calls import GET_ORDER, GET_OWNED_ORDER
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

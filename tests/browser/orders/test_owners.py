@@ -1,0 +1,158 @@
+"""Orders reach an account by a login, a private link or the form for new orders."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.browsers import (
+    PASSWORD,
+    UNREPLICATED,
+    ShopHelper,
+    expect_to_fit,
+    log_in,
+    open_browsers,
+    violations,
+)
+from tests.browser.operator_page import open_page
+from tests.system.clusters import temporary_cluster
+
+SHOP = "[shop]\nask = name email\npayment = outside\n"
+
+
+@pytest.fixture(scope="module")
+def shop(shop_folders):
+    folder = shop_folders.mktemp("owners") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+def order_as_guest(page):
+    api = page.context.request
+    assert api.post("/api/v1/session/guest", data={}).ok
+    assert api.post("/api/v1/cart/items", data={"item": "B", "quantity": 1}).ok
+    contact = {"name": "Robin", "email": "robin@example.org"}
+    return api.post("/api/v1/checkout", data={"contact": contact}).json()
+
+
+def open_link(page, order):
+    page.goto(f"/#/orders/{order['id']}?key={order['access_key']}")
+
+
+def fill_login(page, user):
+    page.get_by_label("Username").fill(user)
+    page.get_by_label("Password", exact=True).fill(PASSWORD)
+    page.get_by_role("main").get_by_role("button", name="Log in").click()
+
+
+def toasts(page):
+    return page.get_by_role("region", name="Notifications")
+
+
+def row(page, order):
+    return page.locator(f'[data-order="{order["id"]}"]')
+
+
+def test_a_login_keeps_the_guests_orders_even_across_a_reload(browsers, shop):
+    browsers.allow_error("503")
+    page = browsers.page()
+    order = order_as_guest(page)
+    down = {"error": {"code": "unavailable", "message": "Down."}}
+    page.route("**/keep", lambda route: route.fulfill(status=503, json=down))
+    page.goto("/#/login?next=orders")
+
+    with page.expect_request("**/keep"):
+        fill_login(page, shop.create_account())
+    page.unroute("**/keep")
+    page.reload()
+
+    expect(row(page, order)).to_be_visible()
+    assert page.evaluate("localStorage.getItem('cartnet.keeping')") is None
+
+
+def test_a_private_link_offers_to_add_the_order(browsers, shop):
+    first, second = (order_as_guest(browsers.page()) for _ in range(2))
+    page = browsers.page(width=360)
+    add = page.get_by_role("button", name="Add to my account")
+
+    open_link(page, first)
+    expect(add).to_be_visible()
+    expect_to_fit(page)
+    assert violations(page) == []
+    add.click()
+    fill_login(page, shop.create_account())
+    expect(row(page, first)).to_be_visible()
+
+    open_link(page, second)
+    add.click()
+    expect(toasts(page)).to_contain_text("The order is now in your account.")
+    expect(add).to_have_count(0)
+
+
+def test_a_missing_shard_is_reported_and_stops_the_download(browsers, shop):
+    page = browsers.page(width=360)
+    log_in(page, shop.create_account())
+    partial = {"orders": [], "next": None, "missing_shards": ["s2"]}
+    page.route("**/api/v1/orders?*", lambda route: route.fulfill(json=partial))
+
+    page.goto("/#/orders")
+    expect(page.get_by_text("Some of your orders cannot be shown")).to_be_visible()
+
+    page.goto("/#/account")
+    page.get_by_text("Your data", exact=True).click()
+    page.get_by_role("button", name="Download").click()
+    expect(toasts(page)).to_contain_text("Your data could not be downloaded.")
+
+
+def fill_new_order(browsers, shop, user):
+    page = open_page(browsers, shop, "new-order", 360)
+    expect(page.get_by_label("Add a product").first).to_be_focused()
+    page.keyboard.type("A\n")
+    page.get_by_role("combobox", name="Find a customer").fill(user)
+    page.get_by_role("option", name=user).click()
+    expect(page.get_by_label(f"Add the order to the account {user}")).to_be_checked()
+    page.get_by_label("Name", exact=True).first.fill("Robin")
+    return page
+
+
+def test_the_account_that_staff_pick_sees_the_order_but_cannot_cancel(browsers, shop):
+    user = shop.create_account()
+    staff = fill_new_order(browsers, shop, user)
+    staff.get_by_role("button", name="Create order · ").click()
+    expect(toasts(staff)).to_contain_text("created.")
+
+    page = browsers.page()
+    log_in(page, user)
+    page.goto("/#/orders")
+    page.locator("[data-order]").click()
+
+    expect(page.locator("#to-pay")).to_be_visible()
+    expect(page.get_by_role("button", name="Cancel order")).to_have_count(0)
+
+
+def test_an_unreachable_account_offers_a_guests_order(browsers, shop):
+    browsers.allow_error("503")
+    staff = fill_new_order(browsers, shop, shop.create_account())
+    error = {"code": "unavailable", "message": "Down."}
+    down = {"error": {**error, "details": {"reason": "account_unavailable"}}}
+    create = "**/api/v1/orders"
+    staff.route(create, lambda route: route.fulfill(status=503, json=down), times=1)
+    staff.get_by_role("button", name="Create order · ").click()
+    offer = staff.get_by_role("button", name="Create as a guest's order")
+    expect(offer).to_be_visible()
+
+    with staff.expect_request(create) as sent:
+        offer.click()
+
+    assert "user" not in json.loads(sent.value.post_data)
+    expect(toasts(staff)).to_contain_text("created.")
