@@ -23,7 +23,7 @@ export function keepButton({ session, guestOrders }, order, onend) {
   if (!isFree || order.status === "pending" || session.isOperator) return null;
   const button = h(
     "button",
-    { type: "button", class: "button", "data-focus": "keep", onclick: keep },
+    { type: "button", class: "button small", "data-focus": "keep", onclick: keep },
     gettext("Add to my account"),
   );
 

@@ -1,5 +1,6 @@
 // The panels above a receipt, for an order that is new, unpaid or cancelled.
 
+import { ALIAS_PREFIX } from "../../../generated/constants.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { h, icon } from "../../lib/dom.js";
 import { formatDeadline, formatMoney } from "../../lib/format.js";
@@ -99,7 +100,12 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
         h(
           "p",
           { class: "small muted" },
-          gettext("To change this order, use the browser or the account with which you placed it."),
+          // Only staff can cancel an order that an account has kept on another shard.
+          order.user.startsWith(ALIAS_PREFIX)
+            ? gettext("To change this order, contact the shop.")
+            : gettext(
+                "To change this order, use the browser or the account with which you placed it.",
+              ),
         ),
     ],
     button,
