@@ -16,9 +16,10 @@ from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.results import AccountDeleted
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.checkout import clients
+from cartnet.shop.customers import typed_references
 from cartnet.shop.machines import idempotency, old_rules, revocations
 from cartnet.shop.machines.tables import IdempotencyKeyRow
-from cartnet.shop.orders import contacts
+from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders.results import RELEASED
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.refunds.disputes import EVENT_KINDS
@@ -101,6 +102,8 @@ _KINDS_WITH_REFERENCE: Final = ("paid", "settled", MOVED, RELEASED, *EVENT_KINDS
 
 _OLDEST: Final = "username = ? ORDER BY log_index LIMIT ?"
 
+_FOLLOW_UPS: Final = "username = ? AND is_follow_up = 1 ORDER BY log_index"
+
 
 def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandRejected:
     """Anonymise one batch of a user's orders; after the last batch, delete the account.
@@ -110,7 +113,7 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
     """
     if username == GUEST_PREFIX:
         return AccountDeleted(done=True)
-    if still_open := open_orders(tables, now, "username", username):
+    if still_open := find_obstacles(tables, now, username):
         return has_open_orders("account", [order.order_id for order in still_open])
     orders = tables.select(OrderRow, _OLDEST, username, ORDERS_ANONYMISED_AT_ONCE_MAX)
     anonymise(tables, now, orders)
@@ -120,6 +123,17 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
         revocations.record(tables, "account", username, account.created_at, now)
     erase_user(tables, username)
     return AccountDeleted(done=True)
+
+
+def find_obstacles(tables: Tables, now: int, username: str) -> list[OrderRow]:
+    """Return the first few open orders of a user, or else the unsettled exchanges."""
+    found = open_orders(tables, now, "username", username)
+    if found or not old_rules.ORDER_OWNERS.is_available(group.version(tables)):
+        return found
+    # Erasure would remove the only sign that the customer is owed goods or money.
+    follow_ups = tables.select(OrderRow, _FOLLOW_UPS, username)
+    unsettled = [order for order in follow_ups if exchanges.has_problem(tables, order)]
+    return unsettled[:OPEN_ORDERS_LISTED_MAX]
 
 
 def open_orders(
@@ -172,10 +186,13 @@ def anonymise(tables: Tables, now: int, orders: Sequence[OrderRow]) -> None:
     Invoices and credit notes still name the buyer.
     """
     version = group.version(tables)
-    _anonymise_events(tables, orders, version)
+    anonymise_events(tables, orders)
     if orders and old_rules.HASHED_KEY_ARGUMENTS.is_available(version):
         _anonymise_keys(tables, orders)
     keeps_place = old_rules.ANONYMISED_COUNTRY.is_available(version)
+    # An older release would take a repeated payment for a second one.
+    writers = group.writers_version(tables)
+    erases_references = old_rules.ERASED_REFERENCES.is_available(writers)
     for order in orders:
         revocations.record(tables, "order", order.order_id, order.placed_at or 0, now)
         clients.forget(tables, order.log_index)
@@ -190,11 +207,16 @@ def anonymise(tables: Tables, now: int, orders: Sequence[OrderRow]) -> None:
             buyer_email=None,
             source=None,
             lines=tuple([replace(line, texts=None) for line in order.lines]),
+            access_key=None,
+            country=country,
+            region=region,
         )
-        tables.put(replace(anonymised, access_key=None, country=country, region=region))
+        tables.put(anonymised)
+        if erases_references:
+            typed_references.erase(tables, anonymised)
 
 
-def _anonymise_events(tables: Tables, orders: Sequence[OrderRow], version: int) -> None:
+def anonymise_events(tables: Tables, orders: Sequence[OrderRow]) -> None:
     """Remove the customer's name and notes from the events of some orders.
 
     The staff's internal notes and their messages to the customer are removed too,
@@ -203,6 +225,7 @@ def _anonymise_events(tables: Tables, orders: Sequence[OrderRow], version: int) 
     users = {order.log_index: order.username for order in orders if order.changes}
     if not users:
         return
+    version = group.version(tables)
     of_orders = f"order_index IN ({', '.join('?' * len(users))}) ORDER BY number"
     for event in tables.select(OrderEventRow, of_orders, *users):
         erased = event

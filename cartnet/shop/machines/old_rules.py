@@ -234,3 +234,6 @@ ORDER_OWNERS: Final = Capability(versions.V15)
 
 ORDER_STEPS: Final = Capability(versions.V15)
 """An order and its additions follow each other's changes, and their successors."""
+
+ERASED_REFERENCES: Final = Capability(versions.V15)
+"""Erasing a customer also erases the payment references that may name them."""

@@ -17,7 +17,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import OPERATOR, CallerId, names_of
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.orders import deadlines
+from cartnet.shop.orders import deadlines, erased_references
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import check_not_replaced, successors_of
 from cartnet.shop.orders.events import history, record, tracking_numbers
@@ -411,7 +411,9 @@ def confirm_payment(
         )
     paid = tables.get(PaymentRow, order.log_index)
     if paid is not None:
-        if paid.reference != command.reference:
+        if not erased_references.matches(
+            order.order_id, paid.reference, command.reference
+        ):
             return OTHER_PAYMENT
         if command.another_payment and _has_moved(tables, order, paid):
             return moves.ALREADY_MOVED  # The balancer records this one as unmatched.
