@@ -22,6 +22,7 @@ INSIDE = {
     "TaxCleanupJob",
     "TokenExpiryJob",
     "OrderIndexJob",
+    "OrderMigrationJob",
     "PaymentMoveJob",
     "ProductIndexJob",
     "SalesJob",

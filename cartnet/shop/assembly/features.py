@@ -51,6 +51,7 @@ from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.checkout.routes import CheckoutRoutes
 from cartnet.shop.customers import calls as customers_calls
 from cartnet.shop.customers import machine as customers_machine
+from cartnet.shop.customers import migration, migration_job
 from cartnet.shop.customers.email_change import correct_open_orders
 from cartnet.shop.customers.guest_handlers import GuestHandlers
 from cartnet.shop.customers.guest_routes import GuestRoutes
@@ -495,6 +496,13 @@ FEATURES: Final = (
         customers_calls.GUEST_CALLS,
         in_shard=lambda s: GuestHandlers(s.dispatcher),
         in_router=lambda r: GuestRoutes(r.routes, r.shard_ids),
+    ),
+    Feature(
+        "accounts",
+        [migration_job.MIGRATE_ORDERS],
+        shard=migration.SHARD,
+        in_shard=lambda s: migration_job.serve(s.dispatcher),
+        jobs=[migration_job.OrderMigrationJob],
     ),
     Feature(
         "orders",

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.shop.orders.corrections import STAFF_NOTES_MAX
+from cartnet.shop.orders.erased_references import fingerprint, is_erased
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 
 if TYPE_CHECKING:
@@ -61,6 +62,7 @@ class PaymentModel:
     :ivar moves_to: the id of the last successor to which it was promised.
     :ivar typed_by: the caller who gave its reference, if anyone did.
     :ivar is_duplicate: whether a successor had it before it was reported.
+    :ivar fingerprint: the text that has replaced its reference, once that is erased.
     """
 
     reference: str
@@ -71,6 +73,7 @@ class PaymentModel:
     moves_to: str = ""
     typed_by: str | None = None
     is_duplicate: bool = False
+    fingerprint: str | None = None
 
 
 @dataclass
@@ -92,6 +95,8 @@ class OrderModel:
         had saved, instead of those in the configuration file.
     :ivar has_refunds: whether the shard stores refunds for the order.
     :ivar pays_on_delivery: whether the customer chose to pay on delivery.
+    :ivar owner: the user to whom it has passed from ``user``, if any.
+    :ivar method: the id of its payment method, if it has one.
     :ivar is_clearing: whether a payment that takes days is under way.
     :ivar holders: those who keep the order from being packed and shipped.
     :ivar is_reduced: whether staff gave it a discount without a code.
@@ -125,6 +130,8 @@ class OrderModel:
     has_saved_settings: bool = False
     has_refunds: bool = False
     pays_on_delivery: bool = False
+    method: str | None = None
+    owner: str | None = None
     is_clearing: bool = False
     holders: list[str] = field(default_factory=list)
     is_erased: bool = False
@@ -283,7 +290,7 @@ class ShardOrdersModel:
                 "replaces" in each.entry
                 and self.find_oldest(each) is self.find_oldest(order)
                 and paid is not None
-                and not (paid.provider or paid.is_duplicate)
+                and not (paid.provider or paid.is_duplicate or paid.fingerprint)
                 and (paid.reference, paid.amount) == (late.reference, late.amount)
                 and paid.typed_by not in (None, late.typed_by)
                 and order.currency in (None, each.currency)
@@ -576,6 +583,23 @@ class ShardOrdersModel:
             is_message = event.by is not None and not event.what.startswith(references)
             if event.order == order and is_message:
                 self.events[at] = event._replace(note=None)
+
+    def erase_reference(self, name: str) -> None:
+        """Replace an order's payment reference, unless a provider has chosen it."""
+        order = self.known[name]
+        paid = order.payment
+        if (
+            paid is None
+            or paid.provider
+            or paid.reference == order.entry.get("paid_by")
+        ):
+            return
+        event = self.events[paid.event - 1]
+        is_outside = order.method == "outside" if order.method else event.what == "paid"
+        if not is_outside and not is_erased(paid.reference):
+            paid.fingerprint = fingerprint(name, paid.reference)
+            note = event.note and paid.fingerprint
+            self.events[paid.event - 1] = event._replace(note=note)
 
     def _add_note(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool

@@ -116,6 +116,10 @@ class ShardModel(LogModel):
             case "erase_guest_order":
                 if getattr(self.outcome.result, "erased", 0):
                     self._erase(command["order"])
+            case "record_order_migration":
+                pass
+            case "migrate_order":
+                self._migrate(f"{self.group_id}-{command['order_index']}")
             case "remove_consent":
                 self.orders.remove_consent(self.date, **command)
             case "change_order_email":
@@ -164,12 +168,30 @@ class ShardModel(LogModel):
 
     def _erase(self, name: str) -> None:
         order = self.orders.known[name]
-        order.is_erased = True
-        self.orders.erase_messages(name)
+        self._anonymise(name)
         cart = self.carts.get(order.user, CartModel())
         if any(cart.texts.get(item) for item in cart.lines):
             cart.version += 1
             cart.texts = {}
+
+    def _anonymise(self, name: str) -> None:
+        self.orders.known[name].is_erased = True
+        self.orders.erase_messages(name)
+        if self.format_version >= versions.V15:
+            self.orders.erase_reference(name)
+
+    def _migrate(self, name: str) -> None:
+        """Follow the migration's decision, but only as far as the original allows."""
+        order = self.orders.known[name]
+        original = self.orders.known.get(order.entry.get("copied_from", ""), order)
+        may_be_erased = original.is_erased and (order.follows or order.ships_with)
+        match getattr(self.outcome.result, "outcome", None):
+            case "transferred" if not original.is_erased:
+                order.owner = original.owner or original.user
+            case "erased" if may_be_erased:
+                self._anonymise(name)
+            case "cleaned" if order.is_erased:
+                self._anonymise(name)
 
     def _release(self, username: str, created_at: int) -> None:
         """Erase an account whose username now belongs to another shard.
@@ -290,6 +312,7 @@ class ShardModel(LogModel):
             cart.version += 1
             breakdown = decision.get("breakdown", {})
             method = breakdown.get("payment_method") or {}
+            model.method = method.get("id")
             model.pays_on_delivery = method.get("id") == "on_delivery"
             if "seller" in breakdown:
                 model.has_saved_settings = True

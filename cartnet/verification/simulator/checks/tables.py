@@ -315,7 +315,7 @@ def _check_holds(model: ShardModel, cursor: Any, index: int, tally: Tally) -> No
         )
     }
     paid = {
-        at: (each.reference, each.amount, each.event, each.due)
+        at: (each.fingerprint or each.reference, each.amount, each.event, each.due)
         for at, order in known.items()
         if (each := order.payment) is not None
     }
@@ -432,7 +432,8 @@ def _expected(name: str, order: OrderModel) -> _Order:
     """Return the row that the model predicts. Pending orders have no prices."""
     state = order.status, order.delivery, order.tracking, order.changes
     taken = order.purchase
-    owner = (ERASED_USER, None) if order.is_erased else (order.user, order.key)
+    later_owner = ERASED_USER if order.is_erased else order.owner
+    owner = (later_owner, None) if later_owner else (order.user, order.key)
     if taken is None:
         lines: list[Any] = [(item, quantity, None) for item, quantity in order.lines]
         return name, *owner, lines, (None, None, 0, None), state

@@ -1,0 +1,126 @@
+"""The orders that the previous release wrote pass to their customers, or are erased."""
+
+from __future__ import annotations
+
+import json
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.released import LATEST, source
+from tests.released.copied_orders import CopiedOrders
+from tests.released.files import without_new_fields
+from tests.released.rolling_shop import (
+    ONE_REPLICA_EACH,
+    OPERATOR,
+    PASSWORD,
+    start,
+    wait_until_started,
+)
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+
+KILLED_MIDWAY = """
+import os, runpy, signal, sys
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.customers import migration, migration_job
+migration_job.PAUSE_SECONDS["waiting"] = 0.2
+propose, steps = Dispatcher.propose, []
+async def propose_and_die(self, command, deadline):
+    result = await propose(self, command, deadline)
+    if isinstance(command, migration.MigrateOrder):
+        steps.append(command)
+        if len(steps) == 13:
+            os.kill(os.getpid(), signal.SIGKILL)
+    return result
+Dispatcher.propose = propose_and_die
+_, _, *sys.argv = sys.argv
+runpy.run_path(sys.argv[0], run_name="__main__")
+"""
+"""A wrapper whose process dies after it has migrated some orders."""
+
+
+def connect(cluster: ProcessCluster) -> Any:
+    def call(name: str, args: Any, session: str | None = "operator") -> Any:
+        with RetryingClient("operator", cluster.balancers, PASSWORD) as client:
+            if session == "operator":
+                session = sessions.get("operator") or log_in(client)
+            client.session = session
+            return client.call(name, args)
+
+    def log_in(client: RetryingClient) -> Any:
+        client.log_in()
+        return sessions.setdefault("operator", client.session)
+
+    sessions: dict[str, Any] = {}
+    return call
+
+
+def comparable(order: Any) -> Any:
+    """Leave out the parts that other orders or the numbering of documents change."""
+    left_out = ("user", "documents", "copies", "shipping_holds")
+    return {name: value for name, value in order.items() if name not in left_out}
+
+
+@pytest.mark.parametrize("engine", ["replicas", "postgresql"])
+def test_migration(engine: str, tmp_path: Path, request: pytest.FixtureRequest) -> None:
+    groups, options = ONE_REPLICA_EACH, {}
+    if engine == "postgresql":
+        database = request.getfixturevalue("server").database("order_migration")
+        groups, options = {"lb": 1}, {"engine": database}
+    folder = tmp_path / "cluster"
+    with temporary_cluster(folder, groups, extra=OPERATOR, **options) as cluster:
+        start(cluster, "all", code=source(LATEST))
+        wait_until_started(cluster, "all")
+        shop = CopiedOrders(connect(cluster))
+        shop.fill()
+        before = shop.read()
+        cluster.stop("all")
+
+        start(cluster, "all", wrapper=(sys.executable, "-c", KILLED_MIDWAY))
+        if engine == "postgresql":
+            wait_until_started(cluster, "all")
+            assert without_new_fields(shop.read(), before) == before
+            finish_upgrade(cluster)
+        cluster.wait_until_killed("all")
+        start(cluster, "again")
+        wait_until_started(cluster, "again")
+        eventually(lambda: owners_of(shop.read()) == shop.owners, "the migration")
+
+        check(shop, before)
+        cluster.stop()
+        if engine == "replicas":
+            assert cluster.tool("check").stdout.endswith("clean\n")
+
+
+def finish_upgrade(cluster: ProcessCluster) -> None:
+    assert "the upgrade is finished" in cluster.admin_command("finish-upgrade")
+
+
+def owners_of(orders: dict[str, Any]) -> dict[str, str]:
+    return {label: order["user"] for label, order in orders.items()}
+
+
+def check(shop: CopiedOrders, before: dict[str, Any]) -> None:
+    after = without_new_fields(shop.read(), before)
+    for label, order in shop.read().items():
+        # Staff need the reference of the late payment to pay it back.
+        if order["user"] != "~" or label == "paid late":
+            assert comparable(after[label]) == comparable(before[label]), label
+        else:
+            assert "Quill" not in json.dumps(order), label
+            assert (order["country"], order["total"]) == ("DE", before[label]["total"])
+    assert "Quill" in after["paid late"]["payment"]["reference"]
+
+    # The owner finds what the migration has skipped, and erases it once it is finished.
+    email = {"email": "eve@example.org"}
+    exported = shop.call("export_guest", email)["orders"]
+    left = ("open addition", "owed addition", "copy of erased", "phone order")
+    expected = {after[label]["id"] for label in (*left, "unsettled exchange")}
+    assert {order["id"] for order in exported} == expected
+    shop.call("cancel_order", {"order": after["open addition"]["id"]})
+    shop.call("erase_order", {"order": after["open addition"]["id"]})
+    assert "Quill" not in json.dumps(shop.read()["open addition"])
