@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.ops.output import count
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.checkout.tables import PartialRestockRow
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history
@@ -113,6 +114,11 @@ def check_codes(inventory: ReplayedGroup, section: ReportSection) -> None:
     """
     with section.reading(f"{inventory.name}: its discount codes"):
         held: Counter[str] = Counter()
+        returned = {
+            (row.group_id, row.order_index)
+            for row in Tables(inventory.cursor).select(PartialRestockRow, "TRUE")
+            if row.returns_code
+        }
         for group, index, code, encoded, is_restocked in inventory.rows(
             "SELECT group_id, order_index, discount_code, breakdown,"
             " EXISTS (SELECT 1 FROM returns r WHERE r.group_id = t.group_id"
@@ -123,7 +129,8 @@ def check_codes(inventory: ReplayedGroup, section: ReportSection) -> None:
             " WHERE discount_code IS NOT NULL OR breakdown LIKE '%discount_code%'"
             " ORDER BY group_id, order_index"
         ):
-            breakdown = None if is_restocked else decode_breakdown(encoded)
+            is_returned = is_restocked or (group, index) in returned
+            breakdown = None if is_returned else decode_breakdown(encoded)
             expected = None if breakdown is None else breakdown.discount_code
             if code != expected:
                 section.problems.append(

@@ -190,8 +190,8 @@ def compare_exchanges(
             is_allocated = all(
                 stock.get(AllocationRow, (group, each)) for each in (index, original)
             )
-            if entry.restock_returned and is_allocated:
-                returned[original].update({e.item: e.quantity for e in entry.returned})
+            if (units := entry.restocked_units) and is_allocated:
+                returned[original].update({e.item: e.quantity for e in units})
         recorded = dict(
             inventory.rows(
                 "SELECT order_index, exchanged FROM takings"

@@ -7,8 +7,7 @@ from typing import TYPE_CHECKING, Final
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.tables import PartialRestockRow
-from cartnet.shop.refunds.history import credit_of
-from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.refunds.restocks import list_partial
 
 if TYPE_CHECKING:
     from cartnet.verification.report import ReportSection
@@ -83,8 +82,8 @@ def check_refunds(
     with section.reading(f"{shard.name}: the restocks of its refunds"):
         tables = Tables(shard.cursor)
         refunds = {
-            (row.order_index, row.refund): row
-            for row in tables.select(RefundRow, "restock IS NOT NULL")
+            (begun.index, begun.refund or 0): (begun, is_done)
+            for begun, is_done in list_partial(tables)
         }
         restocks = {
             (row.order_index, row.refund): row
@@ -93,7 +92,8 @@ def check_refunds(
             )
         }
         for key in sorted(refunds.keys() | restocks.keys()):
-            refund, restock = refunds.get(key), restocks.get(key)
+            refund, is_done = refunds.get(key, (None, False))
+            restock = restocks.get(key)
             name = f"refund {key[1]} of order {key[0]} of {shard.name}"
             if refund is None:
                 (section.problems if shard.complete else section.notes).append(
@@ -101,12 +101,12 @@ def check_refunds(
                     " such restock"
                 )
             elif restock is None:
-                if refund.restock == "done":
+                if is_done:
                     (section.problems if inventory.complete else section.notes).append(
                         f"{name} is restocked, but {inventory.name} has no such restock"
                     )
             elif {(line.item, line.quantity) for line in restock.lines} != {
-                (line.item, line.quantity) for line in credit_of(refund).lines
+                (line.item, line.quantity) for line in refund.lines or ()
             }:
                 section.problems.append(
                     f"{inventory.name} has restocked other lines than those of {name}"

@@ -115,5 +115,7 @@ class AllocationHandlers:
 
     async def _restock(self, context: RequestContext[calls.RestockArgs]) -> object:
         args = context.args
-        command = Restock(args.group_id, args.index, args.refund, args.lines)
+        command = Restock(
+            args.group_id, args.index, args.refund, args.lines, args.returns_code
+        )
         return await self._dispatcher.propose(command, context.deadline)

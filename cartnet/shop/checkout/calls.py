@@ -8,8 +8,10 @@ import msgspec
 from msgspec import Meta
 from msgspec.structs import astuple
 
+from cartnet.base import versions
 from cartnet.base.contact import Contact
 from cartnet.base.limits import CART_LINES_MAX, JSON_DELIMITERS_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash, Index
 from cartnet.shop.addresses.calls import AddressField, check_email
@@ -219,12 +221,14 @@ class RestockArgs(Arguments, frozen=True):
     index: Index
     refund: Index | None = None
     lines: tuple[RequestedLine, ...] | None = None
+    returns_code: Annotated[bool, Since(versions.V15)] = False
 
     def __post_init__(self) -> None:
         if self.refund is not None or self.lines is not None:
             if self.refund is None or self.lines is None:
                 raise ValueError("refund and lines must be given together")
-            _check_lines(self.lines)
+            if self.lines or not self.returns_code:
+                _check_lines(self.lines)
 
 
 CHECKOUT: Final = Call(

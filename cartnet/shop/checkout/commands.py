@@ -241,6 +241,8 @@ class Restock(Command, frozen=True, tag="take_back"):
 
     :ivar refund: The id of a refund, if only the refunded ``lines`` are restocked
         instead of the whole order; since format version 7.
+    :ivar returns_code: Whether the order's use of its discount code stops counting,
+        although some units are not restocked. ``lines`` may then be empty.
     """
 
     # On PostgreSQL, this runs inside another command, which holds the locks.
@@ -250,3 +252,4 @@ class Restock(Command, frozen=True, tag="take_back"):
     index: int
     refund: int | None = None
     lines: tuple[RequestedLine, ...] | None = None
+    returns_code: Annotated[bool, Since(versions.V15)] = False

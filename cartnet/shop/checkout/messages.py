@@ -58,9 +58,8 @@ def finish_command(
 
 def restock_command(begun: RestockBegun) -> Restock:
     """Build the command that asks the inventory group to restock an order's lines."""
-    return Restock(
-        begun.order.rpartition("-")[0], begun.index, begun.refund, begun.lines
-    )
+    group_id = begun.order.rpartition("-")[0]
+    return Restock(group_id, begun.index, begun.refund, begun.lines, begun.returns_code)
 
 
 def call_arguments(command: AllocateStock | Restock | SwapStock) -> dict[str, Any]:

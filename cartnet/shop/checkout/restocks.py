@@ -2,7 +2,7 @@
 
 Each restock is recorded, so a repeated request changes nothing. When refunds or a
 cancellation have restocked all of an order's units, the order no longer counts as a use
-of its discount code.
+of its discount code. After an exchange, the shard says when that is so.
 """
 
 from __future__ import annotations
@@ -49,8 +49,7 @@ def restock(
     time = group.to_wall_time(tables, now)
     if command.refund is None:
         return _restock_order(tables, index, time, allocation)
-    units = Counter({line.item: line.quantity for line in command.lines or ()})
-    return _restock_refund(tables, index, time, allocation, command.refund, units)
+    return _restock_refund(tables, index, time, allocation, command)
 
 
 def _restock_order(
@@ -73,10 +72,11 @@ def _restock_refund(
     index: int,
     time: int,
     allocation: AllocationRow,
-    refund: int,
-    units: Counter[str],
+    command: Restock,
 ) -> NoResult | CommandRejected:
-    order = allocation.group_id, allocation.order_index
+    order, refund = (allocation.group_id, allocation.order_index), command.refund
+    assert refund is not None, "the caller restocks whole orders otherwise"
+    units = Counter({line.item: line.quantity for line in command.lines or ()})
     if tables.get(PartialRestockRow, (*order, refund)) is not None:
         return NoResult()
     allocated = units_of(allocation)
@@ -86,11 +86,12 @@ def _restock_refund(
     if tables.get(RestockRow, order) or restocked_units > allocated.total():
         return ALREADY_RESTOCKED
     returning = record_restock(tables, allocation, refund, units)
-    tables.add(PartialRestockRow(*order, refund, time, to_rows(units)))
+    returns_code = int(command.returns_code)
+    tables.add(PartialRestockRow(*order, refund, time, returns_code, to_rows(units)))
     allocation = replace(allocation, restocked_units=restocked_units)
     tables.put(allocation)
     catalogue.restock(tables, index, sorted(returning.items()))
-    if restocked_units == allocated.total():
+    if returns_code or restocked_units == allocated.total():
         _return_code(tables, allocation)
     return NoResult()
 

@@ -42,6 +42,7 @@ class RestockBegun(msgspec.Struct, frozen=True):
     index: int
     refund: int | None = None
     lines: tuple[RequestedLine, ...] | None = None
+    returns_code: bool = False
 
 
 class BatchDecided(msgspec.Struct, frozen=True):

@@ -30,7 +30,7 @@ class AllocationRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar breakdown: The parts of the total as JSON, or null.
     :ivar discount_code: The discount code that the order used. It becomes null when all
-        units are back in stock, because that use then no longer counts.
+        units are back, because that use then no longer counts.
     :ivar restocked_units: The total number of units that refunds have put back into
         stock, as recorded in the order's :class:`PartialRestockRow` rows.
     :ivar swapped: The net units of each item that swaps have added to ``lines``, as a
@@ -82,12 +82,17 @@ class PartialRestockRow(msgspec.Struct, frozen=True, gc=False):
     """A record that a refund's lines were restocked, which prevents a second restock.
 
     An allocation never has both these rows and a :class:`RestockRow`.
+
+    :ivar refund: The refund's id. A cancellation that restocks only some units, and has
+        no refund, uses the order's own log index.
+    :ivar returns_code: 1 if the shard asked to return the use of the discount code.
     """
 
     group_id: str
     order_index: int
     refund: int
     returned_at: int
+    returns_code: Annotated[int, Since(15)] = 0
     lines: tuple[UnitsRow, ...] = ()
 
 

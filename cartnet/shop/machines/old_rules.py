@@ -237,3 +237,9 @@ ORDER_STEPS: Final = Capability(versions.V15)
 
 ERASED_REFERENCES: Final = Capability(versions.V15)
 """Erasing a customer also erases the payment references that may name them."""
+
+COUNTED_UNITS: Final = Capability(versions.V15)
+"""Only an exchange restocks its returned units, and a refund can name that exchange."""
+
+REFUND_RESTOCKS: Final = Capability(versions.V15)
+"""A full refund in Stripe's dashboard restocks the goods of an unpacked order."""

@@ -10,6 +10,9 @@ Read in this order::
     responses.py          builds the API's view of an order from its rows
     copies.py             finds the orders that staff have copied from an order
     owners.py             decides who owns an order, and transfers it
+    unit_counts.py        counts an order's units as sold, exchanged or owed
+    return_plans.py       decides which units are restocked after an exchange
+    exchange_refunds.py   refunds an order, and ends the exchange that it names
     exchanges.py          finds the exchanges whose two orders no longer agree
     holds/                derives the reasons not to ship an order
     fulfilment.py         payment, shipping, cancellation and refund

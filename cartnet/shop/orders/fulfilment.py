@@ -6,6 +6,7 @@ order keeps a :class:`HoldRow` until the inventory group has restocked its lines
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -24,14 +25,18 @@ from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.holds.reads import find_obstacles
 from cartnet.shop.orders.holds.refunded import is_paid_back
 from cartnet.shop.orders.references import normalise_tracking
+from cartnet.shop.orders.return_plans import EXCHANGING, plan_cancellation
 from cartnet.shop.orders.steps.tables import check_idle
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
+from cartnet.shop.orders.unit_counts import count_if_exchanged, to_lines
 from cartnet.shop.payments.late import match_with_successor
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.pricing.order_prices import decode_breakdown
-from cartnet.shop.refunds import moves, shipping_hold
+from cartnet.shop.refunds import history as refund_history
+from cartnet.shop.refunds import moves, restocks, shipping_hold
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds.history import CANCELLATION, MOVED
+from cartnet.shop.refunds.restocks import ReturnPlan
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -324,11 +329,21 @@ def cancel(
         return NOT_RETURNED
     if "paid" in unless and tables.get(PaymentRow, order.log_index):
         return ALREADY_PAID
+    counts = count_if_exchanged(tables, order)
+    if counts and counts.has_pending_exchange:
+        return EXCHANGING
     # Only staff can cancel an order without restocking it.
     restock = command.restock or command.by is None
+    plan = plan_cancellation(tables, counts, restock=restock) if counts else None
     if refunds.cancels_by_refund(tables, order):
-        order = refunds.refund_remainder(tables, index, now, order, restock=restock)
+        order = refunds.refund_remainder(
+            tables, index, now, order, restock=restock, plan=plan
+        )
         restock = False  # The refund restocks the lines instead.
+    # Restocking a whole order leaves out only what its exchanges have restocked.
+    elif counts and plan and not (restock and counts.has_restocked_all):
+        restock = plan.needs_inventory(restock=restock)
+        order = replace(order, return_plan=plan.encode()) if restock else order
     _cancel(tables, now, order, user, command.reason, restock=restock)
     return orders.response_or_saga(tables, orders.reload(tables, order))
 
@@ -345,12 +360,31 @@ def expire(tables: Tables, now: int, order: OrderRow) -> orders.OrderOrSaga:
     return orders.response_or_saga(tables, orders.reload(tables, order))
 
 
-def cancel_refunded(tables: Tables, now: int, order: OrderRow) -> None:
-    """Cancel an order that Stripe has refunded in full.
+def plan_stripe_cancellation(tables: Tables, order: OrderRow) -> ReturnPlan | None:
+    """Return what to restock if Stripe's dashboard has refunded an order in full.
 
-    Nothing is restocked, because only staff know whether the items can be sold again.
+    Only staff know whether packed goods can be sold again, so those are not restocked.
+    This may search a table, so call it before any write of a log entry.
     """
-    _cancel(tables, now, order, refunds.STRIPE, None, restock=False)
+    if order.status is not None or order.delivery is not None:
+        return None
+    if not old_rules.REFUND_RESTOCKS.is_available(group.writers_version(tables)):
+        return None
+    if counts := count_if_exchanged(tables, order):
+        plan = plan_cancellation(tables, counts, restock=True)
+    else:
+        left = refund_history.refundable(order, refund_history.rows_of(tables, order))
+        plan = ReturnPlan(to_lines(+Counter(left.units)))
+    return plan if plan.needs_inventory(restock=True) else None
+
+
+def cancel_refunded(
+    tables: Tables, now: int, order: OrderRow, plan: ReturnPlan | None
+) -> None:
+    """Cancel an order that Stripe has refunded in full, and restock a plan's units."""
+    if plan is not None:
+        order = replace(order, return_plan=plan.encode())
+    _cancel(tables, now, order, refunds.STRIPE, None, restock=plan is not None)
 
 
 def _cancel(
@@ -381,11 +415,7 @@ def finish_restock(tables: Tables, order: OrderRow, refund: int | None) -> Order
 
     If ``refund`` is None, record this for the lines of the cancelled order instead.
     """
-    hold = tables.get(HoldRow, order.log_index)
-    if refund is not None:
-        refunds.finish_restock(tables, order, refund)
-    elif hold is not None and order.status == "cancelled":
-        tables.remove(hold)
+    restocks.finish(tables, order, refund)
     return orders.to_response(tables, order)
 
 

@@ -75,7 +75,7 @@ class OrderHandlers:
         dispatcher.serve(calls.VIEW_ORDER, self._view_order)
         dispatcher.serve(calls.FIND_ORDERS, self._find_orders)
         dispatcher.serve(calls.LIST_EVENTS, self._list_events)
-        dispatcher.serve(refund_calls.REFUND_ORDER, self._change_order)
+        dispatcher.serve(refund_calls.REFUND_ORDER, self._refund_order)
         dispatcher.serve(refund_calls.MOVE_PAYMENT, self._change_order)
         dispatcher.serve(calls.MARK_ORDER, self._mark_order)
         dispatcher.serve(calls.SHIP_ORDER, self._change_order)
@@ -160,6 +160,14 @@ class OrderHandlers:
     ) -> PlacedOrder:
         order = await self._change_order(context)
         if context.args.tracking is not None:
+            await self._steps.finish(context, order.id)
+        return order
+
+    async def _refund_order(
+        self, context: RequestContext[refund_calls.RefundOrderArgs]
+    ) -> PlacedOrder:
+        order = await self._change_order(context)
+        if context.args.exchange is not None:
             await self._steps.finish(context, order.id)
         return order
 

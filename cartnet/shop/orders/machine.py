@@ -14,6 +14,7 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import (
     app_holds,
     corrections,
+    exchange_refunds,
     feed_offsets,
     fulfilment,
     invoicing,
@@ -50,7 +51,6 @@ from cartnet.shop.orders.tables import (
     ShardCountersRow,
 )
 from cartnet.shop.refunds import moves
-from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds.commands import MovePayment, RefundOrder
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 
@@ -145,7 +145,7 @@ def _apply_staff_command_once(
             case ExtendPayment():
                 return fulfilment.extend_payment(tables, now, order, command)
             case RefundOrder():
-                return refunds.refund(tables, index, now, order, command)
+                return exchange_refunds.refund(tables, index, now, order, command)
             case IssueInvoice():
                 return invoicing.issue(tables, index, now, order, command)
             case CorrectOrder():

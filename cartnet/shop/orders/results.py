@@ -228,6 +228,8 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar returned: The units of that order for which it is an exchange.
     :ivar ships_with: Whether it is an addition, to be shipped with that order.
     :ivar restock_returned: Whether placing it restocked the ``returned`` units.
+    :ivar returned_sold: If the original had earlier exchanges, the ``returned`` units
+        that were sold, and not owed. Only these are restocked.
     :ivar account: The account that is to own it, only while the order is pending.
     """
 
@@ -244,6 +246,19 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     ships_with: Annotated[bool, Since(versions.V14)] = False
     restock_returned: Annotated[bool, Since(versions.V14)] = False
     account: Annotated[AccountIdentity | None, Since(versions.V15)] = None
+    returned_sold: Annotated[tuple[RequestedLine, ...] | None, Since(versions.V15)] = (
+        None
+    )
+
+    @property
+    def sold_units(self) -> tuple[RequestedLine, ...]:
+        """The returned units that no earlier exchange had taken back."""
+        return self.returned if self.returned_sold is None else self.returned_sold
+
+    @property
+    def restocked_units(self) -> tuple[RequestedLine, ...]:
+        """The returned units that placing the order puts back into stock."""
+        return self.sold_units if self.restock_returned else ()
 
 
 class ExchangeProblem(msgspec.Struct, frozen=True):
@@ -256,6 +271,37 @@ class ExchangeProblem(msgspec.Struct, frozen=True):
 
     reason: str
     units: tuple[RequestedLine, ...]
+
+
+class ExchangedUnits(msgspec.Struct, frozen=True):
+    """The units of an item that have come back for one free order.
+
+    :ivar order: The id of the free order.
+    :ivar number: Its number, or null while it is pending.
+    :ivar goods: Its ``lines``. The next two fields are also the free order's.
+    """
+
+    order: str
+    number: int | None
+    quantity: int
+    goods: tuple[ShownLine, ...]
+    delivery: str | None
+    total: int | None
+
+
+class UnitCount(msgspec.Struct, frozen=True):
+    """The unrefunded units of one item of an order that has exchanges.
+
+    :ivar sold: The units that the customer has. Only these are ever restocked.
+    :ivar owed: The units that came back in an exchange that has been undone. They can
+        be refunded, or exchanged again.
+    :ivar exchanged: The units that came back in the other exchanges.
+    """
+
+    item: str
+    sold: int
+    owed: int
+    exchanged: tuple[ExchangedUnits, ...]
 
 
 HoldLevel = Literal["blocked", "manual", "warning"]
@@ -436,6 +482,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         figures. It came through a trial link, or it replaces, exchanges or adds to a
         test order. It becomes a real order if Stripe or an outside provider takes real
         money for it. See also ``payment.test``.
+    :ivar unit_counts: Divides the unrefunded units of an uncancelled order that has
+        exchanges. Only ``get_order`` has it, and only for staff.
     """
 
     id: str
@@ -495,6 +543,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     added_to: str | None = None
     additions: tuple[ListedAddition, ...] = ()
     test: bool = False
+    unit_counts: tuple[UnitCount, ...] = ()
 
     def counts_as_test(self) -> bool:
         """Return whether it is a test order, or was paid in Stripe's test mode."""

@@ -39,7 +39,7 @@ from cartnet.shop.orders.tables import (
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.order_prices import encode_breakdown
 from cartnet.shop.pricing.results import Choice
-from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.refunds import restocks
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -162,8 +162,8 @@ def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
         RESTOCKS_AT_ONCE_MAX,
     )
     found = [_existing_row(tables, hold.log_index) for hold in ended]
-    whole = [RestockBegun(order.order_id, order.log_index) for order in found]
-    return (*whole, *refunds.pending_restocks(tables, RESTOCKS_AT_ONCE_MAX))
+    refunds = restocks.list_pending_refunds(tables, RESTOCKS_AT_ONCE_MAX)
+    return (*map(restocks.of_cancellation, found), *refunds)
 
 
 def next_hold_end(tables: Tables) -> int:
@@ -261,9 +261,7 @@ def response_or_saga(tables: Tables, order: OrderRow) -> OrderOrSaga:
     """Return an order as a response, or the saga that has to finish first."""
     if order.placed_at is None:
         return to_checkout_begun(order)
-    if order.status == "cancelled" and tables.get(HoldRow, order.log_index):
-        return RestockBegun(order.order_id, order.log_index)
-    return refunds.pending_restock(tables, order) or to_response(tables, order)
+    return restocks.find_pending(tables, order) or to_response(tables, order)
 
 
 # --- Writes --------------------------------------------------------------------------

@@ -228,6 +228,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
         original, or through ``keep_order``. A corrected email address can undo that.
     :ivar added_to: The log index of the first order, if a replacement has made this one
         an addition to it. Any other addition's first order is ``copied_from``.
+    :ivar return_plan: The ``ReturnPlan`` of its cancellation as JSON, if that restocks
+        only some units and has no refund to do so.
     """
 
     log_index: int
@@ -273,6 +275,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     is_trial: Annotated[int, Since(versions.V15)] = 0
     is_assigned: Annotated[int, Since(versions.V15)] = 0
     added_to: Annotated[int | None, Since(versions.V15)] = None
+    return_plan: Annotated[str | None, Since(versions.V15)] = None
     lines: tuple[OrderLineRow, ...] = ()
 
     @property

@@ -148,6 +148,16 @@ def wants_pickup(settings: Settings, choice: Choice) -> bool:
     } == {True}
 
 
+def methods_serving(settings: Settings, choice: Choice) -> list[ShippingMethod]:
+    """Return the pickup methods, and the deliveries that serve the chosen place."""
+    national = _deliveries_to(choice.country, settings.shipping_methods)
+    return [
+        method
+        for method in settings.shipping_methods
+        if method.pickup or (method in national and _serves_region(method, choice))
+    ]
+
+
 def _deliveries_to(
     country: str | None, methods: Sequence[ShippingMethod]
 ) -> list[ShippingMethod]:

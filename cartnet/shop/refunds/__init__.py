@@ -10,6 +10,7 @@ Read in this order::
     history.py          reads an order's refunds, now or at any of its events
     failures.py         recognises disputes and server errors among Stripe's failures
     disputes.py         reads an order's disputes, and finds the money that they cover
+    restocks.py         records which units refunds and cancellations restock
     rules.py            creates and completes refunds in a shard's state machine
     moves.py            closes a refund whose money pays for another order
     shipping_hold.py    holds an order while Stripe's dashboard refunds all of it

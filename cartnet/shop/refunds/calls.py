@@ -6,7 +6,9 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
+from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX, INTEGER_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
@@ -50,13 +52,18 @@ class RefundOrderArgs(Arguments, frozen=True):
     :ivar lines: The units to refund.
     :ivar shipping: The part of the shipping cost to refund, or true for all of it.
     :ivar amount: An extra sum to refund, in addition to ``lines`` and ``shipping``.
-    :ivar restock: Whether the refunded units go back into stock. Send false for units
-        that came back in an exchange, and were restocked then. After an exchange with
-        ``restock_returned``, the shop restocks no more units than were ordered.
+    :ivar restock: Whether the refunded units go back into stock. Units that came back
+        in an exchange never do, because the exchange has decided about them.
     :ivar note: A message for the customer, who sees it in the order's history and in
         the email about the refund. Staff, and programs that read the order, see it too.
         Use ``internal_note`` for anything else. It is not printed on the credit note.
     :ivar fee: A return fee to deduct from the refund of ``lines`` and ``shipping``.
+    :ivar exchange: The id of a free order, if ``lines`` are units that came back for
+        it. Otherwise they are taken from the ``owed`` units first, and then from the
+        ``sold`` ones. Once all its returned units are refunded, the free order and its
+        own exchanges are cancelled, and ``restock`` applies to their goods. An order
+        whose total is not 0 is left for staff to cancel. If the exchange lacks the
+        units, the call fails with the reason ``not_exchanged``.
     """
 
     order: Logged[OrderId]
@@ -71,12 +78,15 @@ class RefundOrderArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
     internal_note: Note | None = None
     fee: Total | None = None
+    exchange: Annotated[Logged[OrderId] | None, Since(versions.V15)] = None
 
     def __post_init__(self) -> None:
         if not (self.lines or self.shipping or self.amount):
             raise ValueError("give at least one of 'lines', 'shipping' and 'amount'")
         if len({line.item for line in self.lines}) != len(self.lines):
             raise ValueError("lines must not repeat an item")
+        if self.exchange is not None and not self.lines:
+            raise ValueError("with 'exchange', give the returned units in 'lines'")
 
 
 REFUND_ORDER: Final = Call(

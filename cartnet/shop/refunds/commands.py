@@ -21,11 +21,12 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     :ivar amount: An extra amount to refund, on top of the lines and the shipping.
     :ivar restock: Whether the lines go back into stock.
     :ivar fee: A return fee to deduct from the lines and the shipping.
+    :ivar exchange: The id of the free order whose returned units the lines are.
     """
 
     call = "refund_order"
     key_fields = ("order", "lines", "shipping", "amount", "restock", "note")
-    locks = (Lock.ORDER,)
+    locks = (Lock.FOLLOW_UPS, Lock.ORDER)
 
     order: str
     lines: tuple[RequestedLine, ...] = ()
@@ -36,11 +37,13 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     by: str | None = None
     internal_note: str | None = None
     fee: Annotated[int | None, Since(versions.V9)] = None
+    exchange: Annotated[str | None, Since(versions.V15)] = None
 
     @override
     def key_arguments(self) -> list[Any]:
         arguments = super().key_arguments()
-        return [*arguments, {"fee": self.fee}] if self.fee else arguments
+        newer = {"fee": self.fee, "exchange": self.exchange}
+        return [*arguments, *[{name: each} for name, each in newer.items() if each]]
 
 
 class MovePayment(KeyedCommand, frozen=True, tag="move_payment"):

@@ -29,7 +29,12 @@ def _update(
     if order.pending_swap is not None:
         return SWAPPING
     stripe_reports.apply(tables, index, now, order, command)
-    result = orders.to_response(tables, orders.reload(tables, order))
+    changed = orders.reload(tables, order)
+    result: CommandResult
+    if changed.return_plan == order.return_plan:
+        result = orders.to_response(tables, changed)
+    else:  # The refund has cancelled the order, whose goods now go back into stock.
+        result = orders.response_or_saga(tables, changed)
     return invoicing.write_due(tables, index, now, order, result)
 
 

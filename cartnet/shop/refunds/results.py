@@ -47,8 +47,8 @@ class Refund(Credit, frozen=True, omit_defaults=True, kw_only=True):
     :ivar status: ``due`` while staff have to pay it, ``pending`` while Stripe is paying
         it or a dispute holds it up, then ``done``.
     :ivar at: The time of its creation, in Unix seconds.
-    :ivar restock: Whether its lines go back into stock. It is null if the refund's id
-        is ``cancellation``.
+    :ivar restock: Whether its lines go back into stock, except the units that an
+        exchange took back. It is null if the refund's id is ``cancellation``.
     :ivar reference: Stripe's id of the refund.
     :ivar failure: The reason why Stripe could not pay it, or has not paid it yet, such
         as ``charge_disputed``. After a server error at Stripe, it is ``api_error:`` and

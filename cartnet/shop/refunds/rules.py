@@ -14,8 +14,6 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.checkout.commands import RequestedLine
-from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.machines.stored_rejections import stored_rejection
@@ -37,6 +35,7 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.commands import ConfirmRefund
     from cartnet.shop.refunds.amounts import Refundable
     from cartnet.shop.refunds.commands import RefundOrder
+    from cartnet.shop.refunds.restocks import ReturnPlan
     from cartnet.shop.refunds.results import Credit
 
 REFUNDS_MAX: Final = 20
@@ -77,7 +76,12 @@ STILL_OWED: Final = stored_rejection(
 
 
 def refund(
-    tables: Tables, index: int, now: int, order: OrderRow, command: RefundOrder
+    tables: Tables,
+    index: int,
+    now: int,
+    order: OrderRow,
+    command: RefundOrder,
+    plan: ReturnPlan | None = None,
 ) -> CommandRejected | None:
     """Refund a part of a placed order, or return the reason for rejecting that."""
     if order.status == "cancelled":
@@ -93,7 +97,9 @@ def refund(
     if isinstance(credit, CommandRejected):
         return credit
     status = _first_status(tables, order, credit)
-    order = add(tables, index, now, order, credit, status, restock=command.restock)
+    order = add(
+        tables, index, now, order, credit, status, restock=command.restock, plan=plan
+    )
     # The hold does not return if Stripe fails to pay, because the refund stays owed.
     whole = [ln.item for ln in credit.lines if ln.quantity == left.units[ln.item]]
     order = order.without_holders([CallerId(PREORDER_HOLDER + item) for item in whole])
@@ -178,6 +184,7 @@ def add(
     status: str,
     *,
     restock: bool = False,
+    plan: ReturnPlan | None = None,
     reference: str | None = None,
     failure: str | None = None,
 ) -> OrderRow:
@@ -185,6 +192,10 @@ def add(
 
     The caller must add the event to the order's history.
     """
+    if plan is None:
+        needs_inventory = restock and bool(credit.lines)
+    else:
+        needs_inventory = plan.needs_inventory(restock=restock)
     row = RefundRow(
         order.log_index,
         index,
@@ -193,9 +204,10 @@ def add(
         msgspec.json.encode(credit).decode(),
         status,
         history="[]",
-        restock="pending" if restock and credit.lines else None,
+        restock="pending" if needs_inventory else None,
         reference=reference,
         failure=failure,
+        return_plan=None if plan is None else plan.encode(),
     )
     history.write(tables, history.with_status(row, status, order.changes + 1))
     return replace(order, refunds=order.refunds + 1)
@@ -214,7 +226,13 @@ def cancels_by_refund(tables: Tables, order: OrderRow) -> bool:
 
 
 def refund_remainder(
-    tables: Tables, index: int, now: int, order: OrderRow, *, restock: bool
+    tables: Tables,
+    index: int,
+    now: int,
+    order: OrderRow,
+    *,
+    restock: bool,
+    plan: ReturnPlan | None,
 ) -> OrderRow:
     """Refund all that is left of an order, except the return fees that the shop has.
 
@@ -224,7 +242,7 @@ def refund_remainder(
     if not (credit.amount or credit.lines):
         return order
     status = _first_status(tables, order, credit)
-    return add(tables, index, now, order, credit, status, restock=restock)
+    return add(tables, index, now, order, credit, status, restock=restock, plan=plan)
 
 
 def remainder_of(tables: Tables, order: OrderRow) -> Credit:
@@ -336,34 +354,3 @@ def confirm_all(tables: Tables, order: OrderRow) -> None:
     for row in history.rows_of(tables, order):
         if row.status == "due":
             history.write(tables, history.with_status(row, "done", order.changes + 1))
-
-
-# --- Restocks ------------------------------------------------------------------------
-
-
-def pending_restock(tables: Tables, order: OrderRow) -> RestockBegun | None:
-    """Return the latest of an order's refunds whose lines are not back in stock yet."""
-    rows = [row for row in history.rows_of(tables, order) if row.restock == "pending"]
-    return _to_restock_begun(order, rows[-1]) if rows else None
-
-
-def pending_restocks(tables: Tables, count_max: int) -> list[RestockBegun]:
-    """Return some of the shard's refunds whose lines are not back in stock yet."""
-    condition = "restock = 'pending' ORDER BY order_index, refund LIMIT ?"
-    return [
-        _to_restock_begun(order, row)
-        for row in tables.select(RefundRow, condition, count_max)
-        if (order := tables.get(OrderRow, row.order_index)) is not None
-    ]
-
-
-def _to_restock_begun(order: OrderRow, row: RefundRow) -> RestockBegun:
-    lines = [RequestedLine(ln.item, ln.quantity) for ln in history.credit_of(row).lines]
-    return RestockBegun(order.order_id, order.log_index, row.refund, tuple(lines))
-
-
-def finish_restock(tables: Tables, order: OrderRow, refund_id: int) -> None:
-    """Record that the inventory group has restocked a refund's lines."""
-    row = tables.get(RefundRow, (order.log_index, refund_id))
-    if row is not None and row.restock == "pending":
-        history.write(tables, replace(row, restock="done"))

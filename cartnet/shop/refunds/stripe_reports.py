@@ -19,7 +19,7 @@ from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.events import record
-from cartnet.shop.orders.fulfilment import cancel_refunded
+from cartnet.shop.orders.fulfilment import cancel_refunded, plan_stripe_cancellation
 from cartnet.shop.orders.tables import PaymentRow
 from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds import rules as refunds
@@ -164,6 +164,7 @@ def _record_outside_refund(
     becomes a new refund. If an unshipped order is then refunded in full, it is
     cancelled, so that nobody packs it.
     """
+    plan = plan_stripe_cancellation(tables, order)
     stored = refunds.store_cancellation_refund(tables, now, order)
     rows = history.rows_of(tables, stored)
     left = history.refundable(stored, rows)
@@ -190,7 +191,7 @@ def _record_outside_refund(
     if not has_changed and stored == order:
         return
     if _should_cancel(tables, stored, unrefunded):
-        cancel_refunded(tables, now, stored)
+        cancel_refunded(tables, now, stored, plan)
     else:
         refunds.update_due_flag(tables, stored)
         record(tables, now, stored, "refund_done", refunds.STRIPE)

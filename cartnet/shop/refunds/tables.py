@@ -28,14 +28,15 @@ class RefundRow(msgspec.Struct, frozen=True, gc=False):
     :ivar status: ``due``, ``pending`` or ``done``.
     :ivar history: Each status that it has had, as a JSON list of ``[changes, status]``.
         ``changes`` is the number of changes that the order had had by then.
-    :ivar restock: ``pending`` until the inventory group has restocked its lines, then
-        ``done``; null if the refunded units are not to be restocked.
+    :ivar restock: ``pending`` until the inventory group has restocked its units, then
+        ``done``; null if the inventory has nothing to do.
     :ivar reference: Stripe's id of the refund.
     :ivar failure: The reason why Stripe could not pay it, or has not paid it yet.
     :ivar earlier_credits: The value of ``credit`` before each time that the refund was
         split in two, as a JSON list of ``[changes, credit]``. Past order events still
         show these values.
     :ivar waiting_reason: Why it stays pending at Stripe until somebody acts.
+    :ivar return_plan: Its ``ReturnPlan`` as JSON, if the order had exchanges.
     """
 
     order_index: int
@@ -50,6 +51,7 @@ class RefundRow(msgspec.Struct, frozen=True, gc=False):
     failure: str | None = None
     earlier_credits: Annotated[str | None, Since(8)] = None
     waiting_reason: Annotated[str | None, Since(versions.V10)] = None
+    return_plan: Annotated[str | None, Since(versions.V15)] = None
 
 
 @stored(

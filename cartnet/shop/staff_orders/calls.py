@@ -94,14 +94,10 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         ``expected_total``).
     :ivar returned: The units of ``copied_from`` that come back in an even exchange.
         Unless the buyer still has them, the call fails with the reason ``not_shipped``
-        or ``too_many_returned``. They are not restocked without ``restock_returned``.
-        If you restock them yourself, set ``restock`` to false in any later refund or
-        cancellation of them.
-    :ivar restock_returned: Restocks the ``returned`` units once the exchange is placed.
-        Later refunds and cancellations of the original then restock an item only until
-        all its ordered units are back. Cancelling the exchange does not undo this.
-        Equal units are not told apart, so do not ask to restock the same units again,
-        in a refund or in another exchange.
+        or ``too_many_returned``. They are taken from the ``owed`` units first.
+    :ivar restock_returned: Whether placing an exchange restocks the ``returned`` units,
+        except owed ones. The default is true. No later refund or cancellation restocks
+        them, and cancelling the exchange does not take them from stock again.
     :ivar ships_with: Makes this order an addition to the unshipped order
         ``copied_from``, whose id it must repeat. Each of the two then has the hold
         ``ships_with``. The argument excludes ``replaces``, ``returned`` and
@@ -135,7 +131,7 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     discount_percent: Logged[Percent] | None = None
     replaces: Flag = False
     returned: Annotated[_Units, list_of(CART_LINES_MAX, _UNITS, 0)] = ()
-    restock_returned: Flag = False
+    restock_returned: Flag | None = None
     ships_with: Logged[OrderId] | None = None
     any_shipping: Annotated[Flag | None, Omittable(versions.V15)] = None
     user: Annotated[Logged[SingleLine] | None, Since(versions.V15)] = None

@@ -14,6 +14,8 @@ from cartnet.base.arithmetic import divide
 from cartnet.base.errors import ApiError
 from cartnet.shop.carts.texts import LineText, Texts, count_units, longest_length
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.pricing.results import Choice
+from cartnet.shop.pricing.shipping import methods_serving
 from cartnet.shop.pricing.shipping_rules import fits_classes
 from cartnet.shop.settings.own_method import is_own_method
 from cartnet.shop.staff_orders import follow_ups
@@ -30,6 +32,7 @@ if TYPE_CHECKING:
     from cartnet.base.currencies import Currency
     from cartnet.shop.catalogue.results import Item
     from cartnet.shop.orders.results import Order, ShownLine
+    from cartnet.shop.settings.entries import ShippingMethod
     from cartnet.shop.settings.model import Settings
     from cartnet.shop.staff_orders.calls import ExchangeLineArgs
 
@@ -163,6 +166,7 @@ class Drafter:
             arguments,
             None if sold == old.total() else sold,
             tuple([line["item"] for line in lines if self._lacks_text(line)]),
+            tuple([method.id for method in self._serving_methods()]),
         )
 
     def _sold_value(self, units: Sequence[RequestedLine]) -> int:
@@ -228,10 +232,15 @@ class Drafter:
         """Return the original's method. If that was a pickup, any pickup will do."""
         if (old := self.original.shipping_method) is None:
             return None
-        offered = self.settings.shipping_methods
+        offered = self._serving_methods()
         if any(each.id == old.id for each in offered):
             return old.id
         return next((each.id for each in offered if each.pickup and old.pickup), None)
+
+    def _serving_methods(self) -> list[ShippingMethod]:
+        address = self.original.address
+        place = Choice(address.country, address.region) if address else Choice()
+        return methods_serving(self.settings, place)
 
     def _set_shipping_price(self, arguments: dict[str, Any], price: int) -> None:
         """Fix the cost of shipping, unless the new order has no such cost."""

@@ -97,10 +97,21 @@ def check_exchange(
     """Return the reason why units cannot be exchanged, or None if they can."""
     if original.delivery != "shipped":
         return NOT_SHIPPED
-    left = Counter({line.item: units for line, units in original.unrefunded_units()})
-    for copy in original.copies:
-        if copy.status != "cancelled":
-            left.subtract({line.item: line.quantity for line in copy.returned})
+    left = _count_exchangeable(original)
     if any(line.quantity > left[line.item] for line in returned):
         return TOO_MANY_RETURNED
     return None
+
+
+def _count_exchangeable(original: Order) -> Counter[str]:
+    """Return the units that are neither refunded nor in an exchange."""
+    left = Counter({line.item: units for line, units in original.unrefunded_units()})
+    if original.unit_counts:
+        for count in original.unit_counts:
+            left[count.item] -= sum([each.quantity for each in count.exchanged])
+        return left
+    # An order with units and exchanges lacks the counts only before format version 15.
+    for copy in original.copies:
+        if copy.status != "cancelled":
+            left.subtract({line.item: line.quantity for line in copy.returned})
+    return left

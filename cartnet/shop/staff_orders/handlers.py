@@ -186,11 +186,23 @@ class StaffOrderHandlers:
             await dispatcher.propose(command, context.deadline)
         return {}
 
+    def _restocks_returned(self, args: StaffOrderArgs) -> bool:
+        if args.restock_returned is not None:
+            return args.restock_returned
+        # The previous release's balancers drop a false value. Only ours always send
+        # `any_shipping`.
+        version = self._dispatcher.store.version
+        is_default = versions.RESTOCKED_EXCHANGES.is_available(version)
+        return is_default and bool(args.returned) and args.any_shipping is not None
+
     async def _build_command(
         self, context: RequestContext[StaffOrderArgs]
     ) -> BeginStaffOrder:
         # An older leader never gets `any_shipping`, and must compute the same hash.
-        args, key = replace(context.args, any_shipping=None), context.request.key
+        # Nor does it tell a false `restock_returned` from none.
+        restock = context.args.restock_returned or None
+        args = replace(context.args, any_shipping=None, restock_returned=restock)
+        key = context.request.key
         caller = CallerId(args.by or "", context.by_kind)
         contact = contact_arguments.merge(contacts.NO_CONTACT, args)
         has_contact = contact != contacts.NO_CONTACT
@@ -221,7 +233,7 @@ class StaffOrderHandlers:
                 args.replaces,
                 to_requested(args.returned),
                 ships_with=args.ships_with is not None,
-                restock_returned=args.restock_returned,
+                restock_returned=self._restocks_returned(context.args),
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),
             texts=args.stored_texts,

@@ -27,6 +27,7 @@ from cartnet.shop.orders.fulfilment import PENDING
 from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.orders.steps.planning import check_settled
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
+from cartnet.shop.orders.unit_counts import count_if_exchanged
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.pricing.results import ReturnedUnits, StaffDiscount
 from cartnet.shop.refunds import moves
@@ -115,6 +116,7 @@ def _begin(
             idempotency.store_outcome(tables, index, now, keyed, rejection)
         return rejection
     if original is not None:
+        command = _with_sold_share(tables, original, command)
         _update_original(tables, index, original, command.entry)
         command = _with_restock(original, _with_code_of(original, command))
         if command.entry.replaces:
@@ -190,6 +192,8 @@ def _check_follow_up(
 ) -> CommandRejected | None:
     order, entry = with_copies(tables, original), command.entry
     if not entry.replaces:
+        if counts := count_if_exchanged(tables, original):
+            order = replace(order, unit_counts=counts.to_response())
         return follow_ups.check_exchange(order, entry.returned)
     assert command.decimals is not None, "the handler sets the currency"
     currency = Currency(command.currency, command.decimals)
@@ -231,12 +235,22 @@ def _with_code_of(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrd
     return replace(command, choice=choice)
 
 
+def _with_sold_share(
+    tables: Tables, original: OrderRow, command: BeginStaffOrder
+) -> BeginStaffOrder:
+    """Make an exchange record which of its returned units are not owed ones."""
+    entry = command.entry
+    if entry.returned and (counts := count_if_exchanged(tables, original)):
+        entry = replace(entry, returned_sold=counts.sold_share(entry.returned))
+    return replace(command, entry=entry)
+
+
 def _with_restock(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrder:
     """Make an exchange's allocation restock the returned units, if staff want that."""
-    if not command.entry.restock_returned:
+    if not (units := command.entry.restocked_units):
         return command
     assert command.choice is not None, "the handler sets the choice"
-    lines = tuple([(line.item, line.quantity) for line in command.entry.returned])
+    lines = tuple([(line.item, line.quantity) for line in units])
     restock = ReturnedUnits(original.log_index, lines)
     return replace(command, choice=replace(command.choice, restock=restock))
 

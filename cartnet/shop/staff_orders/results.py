@@ -64,6 +64,8 @@ class ExchangeQuote(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar sold_value: The returned units' value at the original's prices, less their
         discount, if that is not ``returned_value``. It is in the original's currency.
     :ivar missing_texts: The new items that require a text, but lack it on some unit.
+    :ivar shipping_methods: The ids of the methods that serve the order's address,
+        including all pickup methods.
     """
 
     is_even: bool
@@ -72,3 +74,4 @@ class ExchangeQuote(msgspec.Struct, frozen=True, omit_defaults=True):
     arguments: OrderArguments
     sold_value: int | None = None
     missing_texts: tuple[str, ...] = ()
+    shipping_methods: tuple[str, ...] | None = None

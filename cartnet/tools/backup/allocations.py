@@ -93,7 +93,8 @@ def undo_restock(
         lost = "its cancellation"
     else:
         units = sum_rows(restock.lines)
-        lost = f"the refund of {describe_units(units)}"
+        is_refund = restock.refund != restock.order_index and units
+        lost = f"the refund of {describe_units(units)}" if is_refund else "its return"
         restocked_units = allocation.restocked_units - units.total()
         allocation = replace(allocation, restocked_units=restocked_units)
     objects.remove(restock)
@@ -176,8 +177,10 @@ def is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
     """Return whether an order was cancelled, with no refund up to that point.
 
     Such a cancellation returns all units to stock. If the order already had a refund,
-    its units are restocked refund by refund instead.
+    its units are restocked refund by refund instead. A return plan names its units too.
     """
+    if order.return_plan is not None:
+        return False
     changes = order_events.changes(shard.objects, order, None)
     for count, change in enumerate(changes, 1):
         if change.what == "cancelled":

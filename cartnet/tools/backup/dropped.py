@@ -24,7 +24,7 @@ from cartnet.shop.orders.swap_history.reads import decode_swaps
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
-from cartnet.shop.refunds import history
+from cartnet.shop.refunds import history, restocks
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.withdrawals.tables import WithdrawalRow
 from cartnet.tools.backup.allocations import describe_lines
@@ -35,6 +35,8 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.ops.backups.archive import BackupReader
+    from cartnet.shop.checkout.commands import RequestedLine
+    from cartnet.shop.refunds.results import RefundedLine
 
 S = TypeVar("S", bound=msgspec.Struct)
 
@@ -191,7 +193,8 @@ class _Comparison:
         if entry.returned:
             units = describe_lines(entry.returned)
             text = f"of {units} from {self._name(original)}, by {name}"
-            yield "exchange", f"{text}, restocked" if entry.restock_returned else text
+            restocked = _describe_restock(entry.restocked_units, entry.returned)
+            yield "exchange", f"{text}, {restocked}" if restocked else text
 
     def _describe_event(self, order: OrderRow, event: OrderEventRow) -> Iterator[str]:
         kind = _KINDS.get(event.what)
@@ -205,6 +208,8 @@ class _Comparison:
             yield f"tracking number {event.tracking}"
         if kind == "cancellation" and order.order_id in self._restocked:
             yield "restocked"
+        elif kind == "cancellation" and (sold := restocks.of_cancellation(order).lines):
+            yield _describe_restock(sold, ())
         if kind == "payment":
             yield f"reference {event.note or '-'}"
         elif kind == "moved payment":
@@ -249,7 +254,19 @@ def _describe_refunds(
         if change in statuses:
             yield f"{_money(order, row.amount)} {statuses[change]}"
         if change == min(statuses) and (lines := history.credit_of(row).lines):
-            yield f"for {describe_lines(lines)}{' (restocked)' if row.restock else ''}"
+            sold = restocks.plan_of(row).sold if row.restock else ()
+            note = f" ({_describe_restock(sold, lines)})" if sold else ""
+            yield f"for {describe_lines(lines)}{note}"
+
+
+def _describe_restock(
+    restocked: Iterable[RequestedLine], lines: Iterable[RequestedLine | RefundedLine]
+) -> str:
+    """Say which of some lines were restocked. The text is empty if none were."""
+    units = describe_lines(restocked)
+    if not units:
+        return ""
+    return "restocked" if units == describe_lines(lines) else f"{units} restocked"
 
 
 def _describe_swaps(

@@ -156,8 +156,8 @@ def _returned_units(
         assert order.copied_from is not None, "an exchange has an original"
         entry, key = decode_entry(order.staff_entry), (shard_id, order.log_index)
         is_allocated = inventory.objects.get(AllocationRow, key) is not None
-        if entry.restock_returned and (is_allocated or order.placed_at is not None):
-            units = {line.item: line.quantity for line in entry.returned}
+        if entry.restocked_units and (is_allocated or order.placed_at is not None):
+            units = {line.item: line.quantity for line in entry.restocked_units}
             returned[order.copied_from].update(units)
     return returned
 

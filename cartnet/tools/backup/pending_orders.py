@@ -23,8 +23,6 @@ from cartnet.shop.checkout.commands import (
     AlreadyFinished,
     Decision,
     FinishRestock,
-    RequestedLine,
-    Restock,
 )
 from cartnet.shop.checkout.tables import (
     AllocationRow,
@@ -37,6 +35,7 @@ from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import AssignOffsets, CancelOrder
+from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
     HoldRow,
@@ -46,9 +45,8 @@ from cartnet.shop.orders.tables import (
     ShardCountersRow,
 )
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
-from cartnet.shop.refunds.history import credit_of
+from cartnet.shop.refunds import restocks
 from cartnet.shop.refunds.rules import cancels_by_refund
-from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.tools.backup import allocations, order_changes
@@ -118,18 +116,17 @@ def _undo_lost_restocks(
     second time.
     """
     objects = inventory.objects
+    known = {(it.index, it.refund) for it, _ in restocks.list_partial(shard.objects)}
     for restock in objects.select(
         PartialRestockRow, "group_id = ? ORDER BY order_index, refund", shard_id
     ):
-        if shard.objects.get(RefundRow, (restock.order_index, restock.refund)) is None:
+        if (restock.order_index, restock.refund) not in known:
             yield allocations.undo_restock(inventory, restock)
-    restocked_by_refund = shard.column(
-        "SELECT order_index FROM refunds WHERE restock IS NOT NULL"
-    )
+    restocked_in_part = {index for index, _ in known}
     for index in sorted(_restocked_in_full(inventory, shard_id)):
         order = shard.objects.get(OrderRow, index)
         if order is not None and (
-            index in restocked_by_refund
+            index in restocked_in_part
             or (order.status != "cancelled" and cancels_by_refund(shard.objects, order))
         ):
             whole = objects.get(RestockRow, (shard_id, index))
@@ -151,25 +148,22 @@ def _finish_restocks(
     Yield a note on each refund whose restock was lost, and has had to be repeated.
     """
     for hold in shard.objects.select(HoldRow, "ends_at = 0"):
-        inventory.apply(Restock(shard_id, hold.log_index))
-        shard.apply(FinishRestock(f"{shard_id}-{hold.log_index}"))
-    for refund in shard.objects.select(
-        RefundRow, "restock IS NOT NULL ORDER BY order_index, refund"
-    ):
-        order = f"{shard_id}-{refund.order_index}"
-        key = shard_id, refund.order_index, refund.refund
+        order = shard.objects.get(OrderRow, hold.log_index)
+        assert order is not None, "only a placed order has a hold"
+        begun = restocks.of_cancellation(order)
+        inventory.apply(messages.restock_command(begun))
+        shard.apply(FinishRestock(begun.order, begun.refund))
+    for begun, is_done in list(restocks.list_partial(shard.objects)):
+        key = shard_id, begun.index, begun.refund
         if inventory.objects.get(PartialRestockRow, key) is None:
-            lines = tuple(
-                RequestedLine(line.item, line.quantity)
-                for line in credit_of(refund).lines
-            )
-            result = inventory.apply(Restock(*key, lines))
-            if refund.restock == "done" and not isinstance(result, CommandRejected):
-                units = allocations.describe_lines(lines)
-                note = f"has a refund of {units}: it is restocked again"
-                yield _note_on_order(shard, order, note)
-        if refund.restock == "pending":
-            shard.apply(FinishRestock(order, refund.refund))
+            result = inventory.apply(messages.restock_command(begun))
+            if is_done and begun.lines and not isinstance(result, CommandRejected):
+                cause = "cancellation" if begun.refund == begun.index else "refund"
+                units = allocations.describe_lines(begun.lines)
+                note = f"has a {cause} of {units}: it is restocked again"
+                yield _note_on_order(shard, begun.order, note)
+        if not is_done:
+            shard.apply(FinishRestock(begun.order, begun.refund))
 
 
 def _finish_checkouts(
@@ -193,7 +187,8 @@ def _cancel_restocked_orders(
     cancelled = shard.column("SELECT log_index FROM orders WHERE status = 'cancelled'")
     for index in sorted(_restocked_in_full(inventory, shard_id) - cancelled):
         order = f"{shard_id}-{index}"
-        shard.apply(CancelOrder(None, None, order, by=OPERATOR))
+        with steps.set_aside(shard.objects):
+            shard.apply(CancelOrder(None, None, order, by=OPERATOR))
         shard.apply(FinishRestock(order))
         note = "is cancelled again: check whether it was already refunded"
         yield _note_on_order(shard, order, note)

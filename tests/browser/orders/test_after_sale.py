@@ -75,10 +75,10 @@ def visit(browsers, shop):
     return visit
 
 
-def place(shop):
-    """Create an unpaid order for two red caps, with a tenth off."""
+def place(shop, caps=2):
+    """Create an unpaid order for red caps, with a tenth off."""
     arguments = {
-        "lines": [{"item": "RED", "quantity": 2}],
+        "lines": [{"item": "RED", "quantity": caps}],
         "contact": {"email": f"{shop.unique_name('buyer')}@example.org"},
         "address": BERLIN,
         "payment_method": "bank_transfer",
@@ -87,8 +87,8 @@ def place(shop):
     return shop.operator.call("create_order", arguments)
 
 
-def ship(shop):
-    order = place(shop)
+def ship(shop, caps=2):
+    order = place(shop, caps)
     payment = {"order": order["id"], "amount": order["total"], "reference": "bank"}
     shop.operator.call("confirm_payment", payment)
     shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
@@ -258,21 +258,19 @@ def test_a_colleague_does_not_restock_exchanged_units_again(visit, shop):
     expect(dialog(ben, "Exchange items")).to_contain_text("1 left to exchange")
     confirm(dialog(ben, "Exchange items"), "Cancel")
     refund = open_refund_dialog(ben, original)
-    refund.get_by_label("Red cap").fill("1")  # This is the cap that was not exchanged.
-    expect(refund.get_by_label("Restock")).to_be_checked()
-    refund.get_by_label("Red cap").fill("2")
+    refund.get_by_label("Red cap", exact=True).fill("1")
     expect(refund.get_by_label("Restock")).to_be_checked()
     check_accessibility(ben)
 
     shop.operator.call("cancel_order", {"order": exchange["id"]})
     ben.reload()
     again = quote_even(ben)
-    expect(again.get_by_label("Restock")).not_to_be_checked()
+    expect(again.get_by_label("Restock")).to_be_hidden()
     confirm(again, "Cancel")
     refund = open_refund_dialog(ben, original)
-    refund.get_by_label("Red cap").fill("1")  # This is probably the exchanged cap.
-    expect(refund.get_by_label("Restock")).not_to_be_checked()
-    expect(refund).to_contain_text(f"in an exchange (order {exchange['number']})")
+    expect(refund).to_contain_text("1 already returned")
+    refund.get_by_label("Red cap").fill("1")
+    expect(refund.get_by_label("Restock")).to_be_hidden()
     confirm(refund, "Cancel")
     click_action(ben, "Mark as returned")
     expect(returning.get_by_label("Restock")).to_be_checked()
@@ -288,9 +286,6 @@ def test_a_program_does_not_restock_the_dialogs_exchange_again(visit, shop):
     shop.operator.call("cancel_order", {"order": original["id"], "returned": True})
 
     eventually(lambda: stocks(shop) == (20, 19), "each red cap is back once")
-    page = visit(original)
-    expect(related(page)).to_contain_text("exchanged in")
-    expect(page.get_by_text("Check the stock of")).to_have_count(0)
 
 
 def test_two_colleagues_cannot_exchange_the_same_units(browsers, visit, shop):
@@ -468,12 +463,68 @@ def exchange_by_api(shop, original, old="RED", new="BLUE", units=2, **more):
     return shop.operator.call("create_order", quote["arguments"] | more)
 
 
-def test_refunding_an_original_offers_to_cancel_its_exchange(visit, shop):
+def test_refunding_an_exchanged_unit_restocks_it_once(visit, shop):
+    original = ship(shop, caps=3)
+    page = visit(original)
+    confirm(quote_even(page), "Create free order")
+    free = shown_exchange(page, shop, original)
+    page = visit(original)
+    refund = open_refund_dialog(page, original)
+
+    refund.get_by_label(re.compile("exchanged for .?Blue cap")).fill("1")
+    refund.get_by_label("Red cap", exact=True).fill("1")
+    expect(refund).to_contain_text("need a refund of their own")
+    refund.get_by_label("Red cap", exact=True).fill("")
+    expect(refund).to_contain_text(f"This also cancels order {free['number']}")
+    check_accessibility(page)
+    confirm(refund, "Refund")
+
+    expect(related(page)).to_contain_text("(cancelled)")
+    assert stocks(shop) == (18, 20)
+    assert [each["amount"] for each in fetch_order(shop, original)["refunds"]] == [1800]
+    assert "exchange_problem" not in fetch_order(shop, free)
+    expect(page.get_by_role("dialog")).to_have_count(0)
+
+
+def test_refunding_part_of_an_exchange_offers_to_take_back_its_goods(visit, shop):
     original = ship(shop)
     free = exchange_by_api(shop, original)
     page = visit(original)
     refund = open_refund_dialog(page, original)
-    expect(refund).to_contain_text(f"an exchange: order {free['number']}")
+    refund.get_by_label("exchanged for").fill("1")
+    expect(refund.get_by_label("Restock")).to_be_hidden()
+    confirm(refund, "Refund")
+
+    offer = dialog(page, f"Refund order {free['number']}")
+    offer.get_by_label("Blue cap").fill("1")
+    confirm(offer, "Refund")
+
+    expect(page.get_by_text("both goods and a refund")).to_have_count(0)
+    assert stocks(shop) == (20, 19)
+
+
+def test_an_exchange_obeys_its_box_and_offers_only_fitting_methods(visit, shop):
+    original = ship(shop)
+    page = visit(original)
+    modal = quote_even(page)
+    methods = shop.operator.call("get_settings")["shipping_methods"]
+    serving = [m for m in methods if m.get("pickup") or "DE" in m["countries"]]
+    assert len(serving) < len(methods)
+    names = [*[each["name"] for each in serving], "Handed over now"]
+    expect(modal.get_by_role("option")).to_have_text(names)
+
+    modal.get_by_label("Restock").uncheck()
+    confirm(modal, "Create free order")
+
+    shown_exchange(page, shop, original)
+    assert stocks(shop) == (18, 19)
+
+
+def test_refunding_an_original_offers_to_cancel_its_exchange(visit, shop):
+    original = ship(shop)
+    free = exchange_by_api(shop, original, units=1)
+    page = visit(original)
+    refund = open_refund_dialog(page, original)
     refund.get_by_role("button", name="Select everything").click()
     confirm(refund, "Refund")
 
@@ -484,7 +535,7 @@ def test_refunding_an_original_offers_to_cancel_its_exchange(visit, shop):
 
     expect(related(page)).to_contain_text("(cancelled)")
     expect(page.get_by_text("both goods and a refund")).to_have_count(0)
-    assert stocks(shop) == (18, 20)
+    assert stocks(shop) == (20, 20)
 
 
 def test_cancelling_an_exchange_offers_to_refund_its_original(visit, shop):
@@ -691,19 +742,6 @@ def test_bulk_shipping_while_a_shard_does_not_list_its_withdrawals(visit, shop):
     expect(page.get_by_text("Some withdrawals could not be checked")).to_be_visible()
 
 
-def test_a_unit_that_was_not_exchanged_is_restocked(visit, shop):
-    original = ship(shop)
-    exchange_by_api(shop, original, units=1)
-    refund = open_refund_dialog(visit(original), original)
-    restock = refund.get_by_label("Restock these items")
-
-    refund.get_by_label("Red cap").fill("1")
-    expect(restock).to_be_checked()
-    refund.get_by_label("Red cap").fill("2")
-    expect(restock).not_to_be_checked()
-    expect(refund).to_contain_text("refund those first")
-
-
 def test_the_box_for_restocking_says_that_it_covers_all_units(visit, shop):
     original = ship(shop)
     refund = open_refund_dialog(visit(original), original)
@@ -712,94 +750,6 @@ def test_the_box_for_restocking_says_that_it_covers_all_units(visit, shop):
     expect(refund).to_contain_text("To restock only some")
     refund.get_by_label("Red cap").fill("1")
     expect(refund).not_to_contain_text("To restock only some")
-
-
-@pytest.mark.parametrize(
-    ("units", "restock", "warnings"), [(2, True, 1), (2, False, 0), (1, True, 0)]
-)
-def test_a_program_that_restocks_exchanged_units_causes_a_warning(
-    visit, shop, units, restock, warnings
-):
-    original = ship(shop)
-    free = exchange_by_api(shop, original, units=1)
-    lines = [{"item": "RED", "quantity": units}]
-    refund = {"order": original["id"], "lines": lines, "restock": restock}
-    shop.operator.call("refund_order", refund)
-
-    for order, other in (original, free), (free, original):
-        page = visit(order)
-        expect(related(page)).to_contain_text(f"order {other['number']}")
-        warning = page.get_by_text(re.compile("Check the stock of 1 . .?Red cap"))
-        expect(warning).to_have_count(warnings)
-
-
-def restock_by_exchange(shop, original):
-    return exchange_by_api(shop, original, units=1, restock_returned=True)
-
-
-def refund_one(shop, original, restock=True):
-    lines = [{"item": "RED", "quantity": 1}]
-    refund = {"order": original["id"], "lines": lines, "restock": restock}
-    shop.operator.call("refund_order", refund)
-
-
-@pytest.mark.parametrize("restock_again", [restock_by_exchange, refund_one])
-def test_restocking_after_a_cancelled_exchange_causes_a_warning(
-    visit, shop, restock_again
-):
-    original = ship(shop)
-    free = restock_by_exchange(shop, original)
-    shop.operator.call("cancel_order", {"order": free["id"]})
-
-    restock_again(shop, original)
-
-    expect(visit(original).get_by_text("Check the stock of 1")).to_be_visible()
-
-
-def test_restocking_the_unit_that_was_not_exchanged_causes_no_warning(visit, shop):
-    original = ship(shop)
-    restock_by_exchange(shop, original)
-
-    refund_one(shop, original)
-
-    expect(visit(original).get_by_text("Check the stock of")).to_have_count(0)
-
-
-def test_refunding_one_of_two_equal_units_mentions_the_exchanged_one(visit, shop):
-    original = ship(shop)
-    restock_by_exchange(shop, original)
-
-    refund = open_refund_dialog(visit(original), original)
-    refund.get_by_label("Red cap").fill("1")
-
-    expect(refund).to_contain_text("Untick this if the refund is for those")
-
-
-def test_an_unsellable_unit_is_not_restocked_in_place_of_an_exchanged_one(visit, shop):
-    original = ship(shop)
-    refund_one(shop, original, restock=False)
-    restock_by_exchange(shop, original)
-    page = visit(original)
-
-    click_action(page, "Mark as returned")
-
-    expect(dialog(page, "as returned").get_by_label("Restock")).not_to_be_checked()
-
-
-def test_cancelling_an_exchange_says_that_the_returned_units_stay_in_stock(visit, shop):
-    page = visit(restock_by_exchange(shop, ship(shop)))
-
-    click_action(page, "Cancel order")
-
-    expect(dialog(page, "Cancel order")).to_contain_text("stay in stock")
-
-
-def test_a_program_that_cancels_an_exchanged_order_causes_a_warning(visit, shop):
-    original = ship(shop)
-    exchange_by_api(shop, original)
-    shop.operator.call("cancel_order", {"order": original["id"], "returned": True})
-
-    expect(visit(original).get_by_text("Check the stock of 2")).to_be_visible()
 
 
 def visit_as_customer(browsers, smtp, order):

@@ -119,9 +119,9 @@ def test_dashboard_refund_is_deducted_from_one_that_no_longer_fits(shop, paid):
     assert shop.refunds(order) == [(300, "done"), (500, "done")]
 
 
-@pytest.mark.parametrize("delivery", ["open", "packed"])
+@pytest.mark.parametrize(("delivery", "stock"), [("open", 1_000), ("packed", 999)])
 def test_a_full_refund_in_the_dashboard_cancels_an_unshipped_order(
-    shop, paid, delivery
+    shop, paid, delivery, stock
 ):
     order, payment = paid
     shop.staff("mark_order", order=order, delivery=delivery)
@@ -136,7 +136,22 @@ def test_a_full_refund_in_the_dashboard_cancels_an_unshipped_order(
     assert shop.staff("find_orders", status="placed")["orders"] == []
     assert shop.refunds(order) == [(400, "done"), (600, "done")]
     assert (shop.get(order)["payment"]["refund"], shop.due()) == ("done", [])
-    assert shop.stock() == 999
+    assert shop.stock() == stock
+
+
+@pytest.mark.parametrize(("restock", "stock"), [(True, 1_000), (False, 999)])
+def test_the_dashboard_restocks_only_the_unrefunded_units(shop, restock, stock):
+    shop.ask("add_to_cart", shop.ada, item="A", quantity=2)
+    order, payment = shop.paid_order()
+    lines = [{"item": "A", "quantity": 1}]
+    shop.staff("refund_order", order=order, lines=lines, restock=restock, key="k")
+    shop.run(3)
+
+    shop.account.refund(payment, 2000)
+    shop.deliver(*shop.account.events)
+    shop.run(3)
+
+    assert (shop.get(order)["status"], shop.stock()) == ("cancelled", stock)
 
 
 def test_the_mail_about_that_cancellation_promises_no_second_refund(shop):

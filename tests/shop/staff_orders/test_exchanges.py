@@ -35,7 +35,7 @@ def test_even_exchange_moves_no_money(shop, shipped):
     assert "payment" not in exchange
     assert "refunds" not in original
     assert [each["returned"] for each in original["copies"]] == [[MUG]]
-    assert (shop.stock("cup"), shop.stock("mug")) == (8, 9_998)
+    assert (shop.stock("cup"), shop.stock("mug")) == (8, 9_999)
 
 
 def test_todays_prices_decide(shop, shipped):

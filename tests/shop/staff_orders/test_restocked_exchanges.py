@@ -1,4 +1,4 @@
-"""With ``restock_returned``, an exchange's returned units are restocked once."""
+"""Only an exchange restocks its returned units, and it does so once."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ def test_returned_units_are_restocked_and_recorded(shop, shipped):
 
 @pytest.mark.parametrize("undo", [cancel, refund_both])
 @pytest.mark.parametrize(
-    ("argument", "units", "still_out"), [(False, 1, 2), (True, 1, 1), (True, 2, 0)]
+    ("argument", "units", "still_out"), [(False, 1, 2), (None, 1, 1), (True, 2, 0)]
 )
 def test_undoing_the_original_restocks_only_the_rest(
     shop, shipped, undo, argument, units, still_out
@@ -68,7 +68,7 @@ def test_undoing_the_original_restocks_only_the_rest(
 
     undo(shop, shipped)
 
-    assert (mugs_out(shop), code_uses(shop)) == (0, 0)
+    assert (mugs_out(shop), code_uses(shop)) == (int(argument is False), 0)
 
 
 def test_retry_restocks_nothing_more(shop, shipped):

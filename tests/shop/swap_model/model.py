@@ -55,8 +55,8 @@ class Order:
     """An order. Its counters are by item.
 
     :ivar refunds: The net amount and the tax of each refund, by rate.
-    :ivar restocked: The units that refunds and the cancellation were to restock.
-    :ivar back: The units that have gone back into stock, for whatever reason.
+    :ivar discarded: The units that refunds or the cancellation have not restocked.
+    :ivar back: The units that have come back, for whatever reason.
     :ivar returned: If it is an exchange, the units of the original that came back.
     """
 
@@ -71,7 +71,7 @@ class Order:
     swaps: int = 0
     refunds: list[dict[Fraction, tuple[int, int]]] = field(default_factory=list)
     refunded: Counter[str] = field(default_factory=Counter)
-    restocked: Counter[str] = field(default_factory=Counter)
+    discarded: Counter[str] = field(default_factory=Counter)
     back: Counter[str] = field(default_factory=Counter)
     returned: Counter[str] = field(default_factory=Counter)
     exchanges: list[Order] = field(default_factory=list)
@@ -87,9 +87,16 @@ class Order:
 
     @property
     def with_customer(self):
-        """The units that have been neither refunded nor exchanged."""
-        standing = [each.returned for each in self.exchanges if not each.is_cancelled]
+        """The units that are neither refunded nor in a standing exchange."""
+        standing = [each.returned for each in self.exchanges if each.unrefunded]
         return self.unrefunded - sum(standing, Counter())
+
+    def take_back(self, units):
+        """Take back units, and return those that had not come back before."""
+        at_home = self.units - self.back
+        owed = self.with_customer - at_home
+        self.back += (arriving := (units - owed) & at_home)
+        return arriving
 
     @property
     def shipping(self):
@@ -113,9 +120,9 @@ class Model:
         self.orders, self.seen = [], Counter()
 
     def uses(self, code):
-        """Count the orders with a code, unless refunds have restocked all of them."""
+        """Count the orders with a code, unless all units are refunded and back."""
         using = [order for order in self.orders if order.code == code]
-        return sum(order.restocked != order.units for order in using)
+        return sum(bool(order.unrefunded or order.discarded) for order in using)
 
     def draft(self, units, code=None, *, price=None, **choice):
         """Return a new order at today's prices, or with one ``price`` for all units."""
@@ -155,10 +162,9 @@ class Model:
 
     def exchange(self, original, returned, free_order, *, restock):
         if not (reasons := self.place(free_order)):
+            self._take_back(original, returned, restock=restock)
             free_order.returned = returned
             original.exchanges.append(free_order)
-            if restock:
-                self._put_back(original, returned)
         return reasons
 
     def swap(self, order, swaps, *, any_price):
@@ -204,23 +210,21 @@ class Model:
         if taxes and order.is_paid:
             order.refunds.append(taxes)
             self.seen.update(_true(refund_after_swap=order.swaps))
+        order.discarded += self._take_back(order, units, restock=restock)
         order.refunded += units
         order.has_refunded_shipping |= shipping
-        if restock:
-            order.restocked += units
-            self._put_back(order, units)
 
     def cancel(self, order, *, restock):
         shipping = not order.has_refunded_shipping
         self.refund(order, order.unrefunded, shipping=shipping, restock=restock)
         order.is_cancelled = True
 
-    def _put_back(self, order, units):
-        """Restock units, but each item only until all its ordered units are back."""
-        missing = units & (order.units - order.back)
-        order.back += missing
-        self.stock.update(missing)
-        self.seen.update(_true(already_back=missing != units))
+    def _take_back(self, order, units, *, restock):
+        """Take back units, and return those that are thrown away."""
+        arriving = order.take_back(units)
+        self.stock.update(arriving if restock else ())
+        self.seen.update(_true(already_back=arriving != units))
+        return Counter() if restock else arriving
 
     def _shortage(self, units):
         return _true(out_of_stock=any(self.stock[i] < n for i, n in units.items()))

@@ -69,7 +69,7 @@ def _(replace: Replace) -> None:
 @mutant("M446", "an exchange overlooks the earlier ones")
 def _(replace: Replace) -> None:
     def check_exchange(order: Any, returned: Any) -> Any:
-        return original(changed(order, copies=()), returned)
+        return original(changed(order, copies=(), unit_counts=()), returned)
 
     original = replace(follow_ups, "check_exchange", check_exchange)
 

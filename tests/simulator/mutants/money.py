@@ -95,7 +95,7 @@ def _(replace: Replace) -> None:
 
 @mutant("M138", "a cancellation after a refund does not refund the remainder")
 def _(replace: Replace) -> None:
-    replace(refunds, "refund_remainder", lambda _, __, ___, order, restock: order)
+    replace(refunds, "refund_remainder", lambda _, __, ___, order, **options: order)
 
 
 @mutant("M139", "each attempt to pay gets a Stripe session of its own")

@@ -9,7 +9,7 @@ from typing import Any
 from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
-from cartnet.shop.refunds import history
+from cartnet.shop.refunds import history, restocks
 from cartnet.tools.backup.pending_orders import settle_orders
 from cartnet.tools.backup.reconcile import after_restore
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
@@ -89,15 +89,17 @@ def assert_follows_the_shards(shop: ShopCopy, not_restocked: set[str]) -> None:
     for _, order in orders(shop):
         entry = order.staff_entry and decode_entry(order.staff_entry)
         if entry and entry.restock_returned:
-            for line in entry.returned:
+            for line in entry.restocked_units:
                 exchanged[entry.copied_from][line.item] += line.quantity
     for shard, order in orders(shop):
         assert (order.pending_swap, order.placed_at is None) == (None, False)
         units = Counter({line.item: line.quantity for line in order.lines})
+        plans = []
         for refund in history.rows_of(shard.objects, order):
             assert refund.restock != "pending"
-            for line in history.credit_of(refund).lines if refund.restock else ():
-                units[line.item] -= line.quantity
+            plans += [restocks.plan_of(refund)] if refund.restock else []
+        for line in [line for plan in plans for line in plan.sold]:
+            units[line.item] -= line.quantity
         is_whole = order.status == "cancelled" and not order.refunds
         if is_whole and order.order_id not in not_restocked:
             units.clear()
@@ -105,7 +107,8 @@ def assert_follows_the_shards(shop: ShopCopy, not_restocked: set[str]) -> None:
         breakdown = decode_breakdown(order.breakdown)
         assert breakdown is not None
         assert order.staff_entry or breakdown.shipping_method.id == "express"
-        if breakdown.discount_code and units.total():
+        is_returned = any(plan.returns_code for plan in plans)
+        if breakdown.discount_code and units.total() and not is_returned:
             expected_uses[breakdown.discount_code] += 1
     assert stock(shop) == expected_stock
     assert uses(shop) == expected_uses

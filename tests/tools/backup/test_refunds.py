@@ -268,7 +268,7 @@ def read(path: Path, query: str) -> list[Any]:
 
 
 @pytest.mark.parametrize("is_allocated", [True, False])
-def test_order_that_a_dashboard_refund_cancelled_is_not_restocked(
+def test_order_that_a_dashboard_refund_cancelled_is_restocked_once(
     is_allocated: bool,
 ) -> None:
     trade = History()
@@ -281,4 +281,4 @@ def test_order_that_a_dashboard_refund_cancelled_is_not_restocked(
         restored(shop)
 
         assert [row.status for _, row in orders(shop)] == ["cancelled"]
-        assert stock(shop)["A"] == STOCK - 2
+        assert stock(shop)["A"] == STOCK

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.shop.orders import unit_counts
 from cartnet.verification import table_checks
 from cartnet.verification.report import CheckReport
 from cartnet.verification.shop_checks import ReplayedGroup
@@ -29,7 +30,10 @@ class Story(History):
 
 @pytest.fixture(scope="module")
 def story():
-    return Story()
+    # Only by the old rules does a refund ask to restock an exchanged unit again.
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(unit_counts, "is_counting", lambda _: False)
+        yield Story()
 
 
 def findings(shop, incomplete=""):

@@ -16,11 +16,13 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import contacts, copies, corrections, events, invoicing
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.fulfilment import previous_tracking
+from cartnet.shop.orders.commands import CancelOrder
+from cartnet.shop.orders.fulfilment import cancel, previous_tracking
 from cartnet.shop.orders.results import ADOPTED
 from cartnet.shop.orders.steps import planning
 from cartnet.shop.orders.steps.commands import CopiedContact, FollowOrder
 from cartnet.shop.orders.steps.tables import (
+    CancelExchange,
     CopyContact,
     JoinSuccessor,
     ListAddition,
@@ -75,6 +77,10 @@ def _follow(
             )
         case ListAddition():
             tables.put(copies.with_addition(tables, target, source.log_index))
+        case CancelExchange():
+            assert step.by is not None, "only staff refund"
+            ending = CancelOrder(None, None, command.order, action.restock, by=step.by)
+            result = cancel(tables, index, now, target, ending, step.by)
         case _:
             assert_never(action)
     return invoicing.write_due(tables, index, now, target, result)

@@ -46,7 +46,13 @@ class ListAddition(msgspec.Struct, frozen=True, tag="list_addition"):
     """List the source, which succeeds one of the target's additions, as an addition."""
 
 
-Action = CopyContact | ReplaceTracking | JoinSuccessor | ListAddition
+class CancelExchange(msgspec.Struct, frozen=True, tag="cancel_exchange"):
+    """Cancel a free order, because the units that came back for it are refunded."""
+
+    restock: bool
+
+
+Action = CancelExchange | CopyContact | ReplaceTracking | JoinSuccessor | ListAddition
 
 _decode_action: Final = msgspec.json.Decoder[Action](Action).decode
 

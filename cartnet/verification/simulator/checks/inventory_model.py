@@ -610,15 +610,18 @@ class InventoryModel(LogModel):
         index: int,
         refund: int | None = None,
         lines: list[dict[str, Any]] | None = None,
+        returns_code: bool = False,
     ) -> None:
         order = group_id, index
         if order not in self.allocations or (order, refund) in self.restocks:
             return
         ordered = self.units[order]
-        units = {ln["item"]: ln["quantity"] for ln in lines} if lines else ordered
+        units = (
+            ordered if lines is None else {ln["item"]: ln["quantity"] for ln in lines}
+        )
         self.restocks[order, refund] = at
         self._put_back(at, order, self.restocked_units, units.items())
-        if self.restocked_units[order] == ordered:
+        if returns_code or self.restocked_units[order] == ordered:
             self.code_uses.pop(order, None)
             self.single_uses.pop(order, None)
 

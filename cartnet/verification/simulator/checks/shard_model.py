@@ -11,6 +11,7 @@ from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification.simulator.checks.inventory_model import DAY_SECONDS
 from cartnet.verification.simulator.checks.log_model import LogModel
+from cartnet.verification.simulator.checks.order_changes.exchanges import ExchangesModel
 from cartnet.verification.simulator.checks.order_changes.following import (
     FollowingModel,
     Snapshot,
@@ -60,6 +61,7 @@ class ShardModel(LogModel):
         self.orders = ShardOrdersModel()
         self.changes = OrderChangesModel(self.orders)
         self.following = FollowingModel(self.orders)
+        self._exchanges = ExchangesModel(self.orders, self.following)
         self._sessions: dict[str, str] = {}
         self._created_at: dict[str, int] = {}
         self._epoch = 0
@@ -125,7 +127,7 @@ class ShardModel(LogModel):
             case "change_order_email":
                 self.orders.change_email(self.date, command)
             case "follow_order":
-                self.following.follow(self.date, **command)
+                self._follow(command)
             case "finish_checkout":
                 self._finish_checkout(**command)
             case "announce_delay":
@@ -136,7 +138,8 @@ class ShardModel(LogModel):
             case "expire_order":
                 self.orders.expire(command["order"], self.time, self.date)
             case "finish_return":
-                if "refund" not in command:
+                # A cancellation that names its lines has its order's index as an id.
+                if command.get("refund") in (None, _index_of(command["order"])):
                     self.orders.finish_restock(command["order"])
             case (
                 "open_payment_session"
@@ -282,6 +285,8 @@ class ShardModel(LogModel):
             order.is_reduced = "staff_discount" in command["choice"]
             if order.ships_with:
                 may_begin = self.changes.may_add(command, self.outcome.result)
+            elif "returned" in entry and self._has_steps:
+                may_begin = self._exchanges.may_begin(order)
             else:
                 may_begin = not order.follows or self.orders.may_follow(order, command)
             if may_begin:
@@ -339,16 +344,42 @@ class ShardModel(LogModel):
             return
         if self.following.blocks(kind, command):
             return
+        if self._has_steps and self._exchanges.blocks(kind, command):
+            return
         order = self.orders.known.get(command["order"])
         before = order and Snapshot.of(order)
+        is_refused = isinstance(self.outcome.result, CommandRejected)
+        if "exchange" in command and not is_refused:
+            self._exchanges.refund(index, command)
         if kind == "ship_order":
-            is_refused = isinstance(self.outcome.result, CommandRejected)
             self.orders.ship(command, self.date, is_refused=is_refused)
-        decided = self.orders.apply(
-            kind, by, command, self.date, is_staff=staff is not None
-        )
-        self.orders.accept_changes(command["order"], kind, self.outcome.cursor)
+        decided = self._change_order(kind, by, command, is_staff=staff is not None)
         if before and self._has_steps:
             self.following.pass_on(index, kind, command, before)
         if decided and key is not None:
             self.keys[by, key] = kind
+
+    def _change_order(
+        self, kind: str, by: str, command: dict[str, Any], *, is_staff: bool
+    ) -> bool:
+        """Apply an order command. Return False if it must be retried later."""
+        name, cursor = command["order"], self.outcome.cursor
+        order = self.orders.known.get(name)
+        was_placed = order is not None and order.status == "placed"
+        decided = self.orders.apply(kind, by, command, self.date, is_staff=is_staff)
+        self.orders.accept_changes(name, kind, cursor)
+        if order and was_placed and order.status == "cancelled" and self._has_steps:
+            self._exchanges.limit_restock(name, cursor)
+        return decided
+
+    def _follow(self, command: dict[str, Any]) -> None:
+        steps, name = self.following.steps, command["order"]
+        step = steps.get(name)
+        self.following.follow(self.date, **command)
+        if step is not None and step.kind == "cancel" and name not in steps:
+            cancellation = {"order": name, "restock": "restock" in step.values}
+            self._change_order("cancel_order", step.by, cancellation, is_staff=True)
+
+
+def _index_of(order: str) -> int:
+    return int(order.rpartition("-")[2])

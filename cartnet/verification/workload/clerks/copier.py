@@ -58,14 +58,33 @@ class Copier(Clerk):
         quote = await self.call(NAME, "quote_exchange", args)
         if quote.outcome != "ok":
             return
-        restocks = self.random.choice(({}, {"restock_returned": True}))
-        if entered := await self._enter(quote.response["arguments"] | restocks):
-            self.tally.reached["an exchange restocked its returned units"] += bool(
-                restocks
+        restock = self.random.choice((None, True, False))
+        choice = {} if restock is None else {"restock_returned": restock}
+        if entered := await self._enter(quote.response["arguments"] | choice):
+            is_restocked = "restock_returned" in entered["staff_entry"]
+            self.tally.reached["an exchange restocked its returned units"] += (
+                is_restocked
             )
             self.tally.reached["an exchange was even"] += quote.response["is_even"]
             if quote.response["is_even"] and self.random.random() < 0.3:
                 await self._cancel_original(order, entered)
+            # The model knows only the refunds of orders that have a seller.
+            elif quote.response["is_even"] and "seller" in order:
+                await self._refund_returned(order, entered)
+
+    async def _refund_returned(self, original: _Order, free: _Order) -> None:
+        """Perhaps refund an exchange's returned units, before or after undoing it."""
+        args = {"order": original["id"], "lines": free["staff_entry"]["returned"]}
+        match self.random.randrange(3):
+            case 0:
+                args["exchange"] = free["id"]
+            case 1:
+                await self._cancel(free)
+            case _:
+                return
+        done = await self.call(NAME, "refund_order", args, key=self.new_key())
+        is_named = done.outcome == "ok" and "exchange" in args
+        self.tally.reached["a refund named an exchange"] += is_named
 
     async def _cancel_original(self, original: _Order, free: _Order) -> None:
         """Cancel an exchange's original, and look for the free order's problem."""

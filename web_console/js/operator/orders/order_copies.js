@@ -14,7 +14,7 @@ import { extraAmountOf } from "./refund_amounts.js";
 
 const PROBLEMS_LISTED_MAX = 20;
 
-/** @typedef {Pick<Api.Order, "id" | "number"> & Partial<Api.Order>} RelatedOrder */
+/** @typedef {Pick<Api.Order, "id" | "number"> & Partial<Api.Order & Api.ListedCopy>} RelatedOrder */
 
 export function orderLink(/** @type {RelatedOrder} */ order, text = `order ${orderName(order)}`) {
   return h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, text);
@@ -29,6 +29,20 @@ export function listUnits(units, lines = []) {
   return units
     .map(({ item, quantity }) => `${quantity} × ${isolateText(names.get(item) ?? item)}`)
     .join(", ");
+}
+
+export function countUnits(/** @type {Api.RequestedLine[]} */ units) {
+  return units.reduce((sum, { quantity }) => sum + quantity, 0);
+}
+
+/**
+ * Return whether all of some units are owed ones, which no refund or exchange restocks.
+ * @param {Api.Order} order @param {Api.RequestedLine[]} units
+ */
+export function areAllOwed({ unit_counts: counts = [] }, units) {
+  return units.every(({ item, quantity }) =>
+    counts.some((each) => each.item === item && each.owed >= quantity),
+  );
 }
 
 /**
@@ -92,19 +106,28 @@ export function exchangeProblems(order, original = { id: order.staff_entry?.copi
   });
 }
 
+/** Return whether a problem is settled by refunding units of its target, not by cancelling it. */
+export function needsRefund(/** @type {Problem} */ { reason, units, free }) {
+  const returned = free.returned ?? free.staff_entry?.returned ?? [];
+  return reason === "refund_missing" || countUnits(units) < countUnits(returned);
+}
+
 /** Return a name such as "order 6", or "the original order" if only its id is known. */
 export function relatedOrderName(/** @type {RelatedOrder} */ order) {
   return order.number ? `order ${orderName(order)}` : "the original order";
 }
 
 /** @param {Problem} problem @param {HTMLElement | null} buttons */
-export function problemNotice({ reason, units, free, original }, buttons = null) {
+export function problemNotice(problem, buttons = null) {
+  const { reason, units, free, original } = problem;
   const [freeName, originalName] = [free, original].map(relatedOrderName);
   const items = listUnits(units, original.lines);
   if (reason === "original_refunded") {
-    const text =
-      `The customer gets ${freeName} for free, in exchange for ${items} of ${originalName}. ` +
-      `That purchase has since been refunded or cancelled. Cancel ${freeName}, or have it sent back.`;
+    const text = needsRefund(problem)
+      ? `The customer was refunded for ${items} of ${originalName}, but still gets the replacement ` +
+        `in ${freeName}. Refund those items on ${freeName}, so that they are restocked.`
+      : `The customer gets ${freeName} for free, in exchange for ${items} of ${originalName}. ` +
+        `That purchase has since been refunded or cancelled. Cancel ${freeName}, or have it sent back.`;
     return warningNotice("The customer gets both goods and a refund", text, buttons);
   }
   const text =
@@ -120,26 +143,13 @@ export function problemNotice({ reason, units, free, original }, buttons = null)
  */
 export function exchangeNotices(order, original = { id: order.staff_entry?.copied_from ?? "" }) {
   const own = exchangeProblems(order, original).filter(({ target }) => target === order);
-  if (own.length > 0) return own.map((problem) => problemNotice(problem));
-  const view = (/** @type {RelatedOrder} */ other) =>
-    orderLink(other, `View ${relatedOrderName(other)}`);
-  const notices = exchangesOf(order)
-    .filter(({ status }) => status !== "cancelled")
-    .map((free) =>
-      warningNotice(
-        `${listUnits(free.returned ?? [], order.lines)} went into an exchange: ${relatedOrderName(free)}`,
-        "That order is free. If the customer gets the money for the exchanged items back, " +
-          "cancel that order too.",
-        view(free),
-      ),
-    );
-  if (!order.staff_entry?.returned) return notices;
-  const title = `This is a free exchange for ${relatedOrderName(original)}`;
-  let text =
-    "If the customer keeps nothing of this order, you can refund that one in the next step.";
-  if (order.staff_entry.restock_returned)
-    text += " The returned items stay in stock. If they never came back, correct their stock.";
-  return [warningNotice(title, text, view(original)), ...notices];
+  if (own.length > 0 || !order.staff_entry?.returned) return own.map((each) => problemNotice(each));
+  const name = relatedOrderName(original);
+  return warningNotice(
+    `This is a free exchange for ${name}`,
+    "If the customer keeps nothing of this order, you can refund that one in the next step.",
+    orderLink(original, `View ${name}`),
+  );
 }
 
 /** Create the notices about money outside an order's lines, for the dialog that refunds them. */

@@ -51,7 +51,6 @@ import {
 } from "./order_labels.js";
 import { describeWaiting, paymentNotices } from "./order_payment_notices.js";
 import { extraAmountOf, Refundable } from "./refund_amounts.js";
-import { doubleRestockNotice } from "./restock_advice.js";
 import { holdWarning } from "./shipping_dialog.js";
 import { holdsOf, problemHolds } from "./shipping_holds.js";
 import { mainSteps, problemSteps, refundSteps } from "./steps/order_steps.js";
@@ -194,11 +193,7 @@ export class OrderDetail {
       ),
     );
     const notices = [paymentNotices(order, this.shop), copiesNotice(order, this.original)];
-    // The to-do list leads to the free order of an unsettled exchange, so warn there too.
-    const stock = [order, order.exchange_problem && this.original].map(
-      (each) => each && doubleRestockNotice(each),
-    );
-    setChildren(this.notices, warnings, problems, stock, notices);
+    setChildren(this.notices, warnings, problems, notices);
     this.notices.hidden = !this.notices.hasChildNodes();
     const focused = this.actions.contains(document.activeElement);
     const { buttons, more } = mainSteps(order, this.account);

@@ -26,8 +26,9 @@ _GROUPS: Final = (
 class StepModel(NamedTuple):
     """A change that an order has yet to take over.
 
-    :ivar kind: ``contact``, ``tracking``, ``join`` or ``list``.
-    :ivar values: the fields to copy, or the old and the new tracking number.
+    :ivar kind: ``contact``, ``tracking``, ``join``, ``list`` or ``cancel``.
+    :ivar values: the fields to copy, the old and the new tracking number, or
+        ``restock`` if a cancellation does so.
     """
 
     id: int

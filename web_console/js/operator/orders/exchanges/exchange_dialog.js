@@ -13,10 +13,10 @@ import { warningNotice } from "../../widgets/error_notice.js";
 import { areValid, integerField, SelectField } from "../../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../../widgets/form_dialog.js";
 import { canEmailCustomers } from "../../widgets/shop.js";
-import { listUnits } from "../order_copies.js";
-import { awaitsPaymentOnDelivery, exchangesOf, orderName } from "../order_labels.js";
+import { areAllOwed, listUnits } from "../order_copies.js";
+import { awaitsPaymentOnDelivery, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
-import { RestockField } from "../restock_advice.js";
+import { RestockField } from "../restock_field.js";
 import {
   mayRetry,
   requestName,
@@ -109,13 +109,10 @@ class UnitList {
 export function openExchangeDialog(order, context) {
   if (resumeExchange(requestName(order, context.account))) return;
   const [returned, wanted] = [new UnitList(), new UnitList()];
-  const exchanged = exchangesOf(order).flatMap((each) =>
-    each.status === "cancelled" ? [] : (each.returned ?? []),
-  );
   const labels = createTextLabels(order.lines, context.account);
   for (const line of new Refundable(order).lines) {
-    const gone = exchanged.filter(({ item }) => item === line.item);
-    const left = gone.reduce((rest, { quantity }) => Math.max(0, rest - quantity), line.left);
+    const count = order.unit_counts?.find(({ item }) => item === line.item);
+    const left = count ? count.sold + count.owed : line.left;
     returned.add(line, ` · ${formatInteger(left)} left to exchange`, left);
     if (line.texts)
       returned.element.append(h("div", {}, labels.get(line.item), textList(line, false)));
@@ -156,7 +153,7 @@ export function openExchangeDialog(order, context) {
     },
     done: (/** @type {Quote} */ quote) => {
       const notice = summarise(order, quote, returned, wanted);
-      if (quote.is_even) confirmEven(order, quote.arguments, wanted.products, notice, context);
+      if (quote.is_even) confirmEven(order, quote, wanted.products, notice, context);
       else if (awaitsPaymentOnDelivery(order)) explainUnpaid(notice);
       else explainUneven(order, returned.units, wanted.units, notice, context);
       // A double click on “Continue” must not also press the button that takes its place.
@@ -209,21 +206,21 @@ function productSearch(list, returnedTexts, { account }) {
 }
 
 /**
- * @param {Api.Order} order @param {FreeOrder} free @param {Map<string, Api.Product>} products
+ * @param {Api.Order} order @param {Quote} quote @param {Map<string, Api.Product>} products
  * @param {unknown} notice @param {Context} context
  */
-function confirmEven(order, free, products, notice, { shop, account }) {
+function confirmEven(order, quote, products, notice, { shop, account }) {
+  const free = quote.arguments;
   const name = requestName(order, account);
-  // Units of a cancelled exchange can be exchanged again, but may have been restocked then.
-  const undone = exchangesOf(order).filter((each) => each.status === "cancelled");
-  const restock = new RestockField("Restock the returned items", order, undone);
+  const restock = new RestockField("Restock the returned items", order, { isExchange: true });
   restock.suggestFor(free.returned);
+  restock.element.hidden = areAllOwed(order, free.returned);
   const notify = new CheckboxField("notify", "Email the order to the customer", { checked: true });
   notify.element.hidden = true;
   canEmailCustomers({ shop, account }).then((canEmail) => {
     notify.element.hidden = !(canEmail && free.contact?.email);
   });
-  const delivery = deliveryField(free, shop);
+  const delivery = deliveryField(quote, shop);
   const lines = free.lines.map(({ item, quantity }) => ({
     item: products.get(item) ?? {},
     quantity,
@@ -254,7 +251,7 @@ function confirmEven(order, free, products, notice, { shop, account }) {
         delivery === true
           ? { handed_over: true, shipping_method: undefined, shipping_price: undefined }
           : { handed_over: false, shipping_method: delivery, shipping_price: 0 };
-      const choices = { restock_returned: restock || undefined, any_shipping: accept || undefined };
+      const choices = { restock_returned: restock, any_shipping: accept || undefined };
       const body = { ...free, ...shipping, notify, ...choices };
       request = { body, key, sentAt: Date.now(), units };
       try {
@@ -277,15 +274,16 @@ function confirmEven(order, free, products, notice, { shop, account }) {
 }
 
 /** Create the field whose value is a shipping method's id, or true for handing over. */
-function deliveryField(/** @type {FreeOrder} */ free, /** @type {Context["shop"]} */ shop) {
-  const methods = shop.info.shipping_methods?.length
-    ? shop.info.shipping_methods
-    : [{ id: undefined, name: "Ship", pickup: false }];
-  const usable = methods.filter(({ id, pickup }) => free.address || pickup || !id);
+function deliveryField(/** @type {Quote} */ quote, /** @type {Context["shop"]} */ shop) {
+  const free = quote.arguments;
+  const usable = shop.info.shipping_methods?.length
+    ? shop.info.shipping_methods.filter(({ id }) => quote.shipping_methods?.includes(id) ?? true)
+    : [{ id: undefined, name: "Ship" }];
   const choices = [...usable.map(({ id, name }) => [id, name]), [true, "Handed over now"]];
   const hint = free.address ? "A parcel goes to this order's address." : null;
   const field = new SelectField("delivery", "Delivery", choices, { hint });
-  field.showValue(free.handed_over || usable.find(({ id }) => id === free.shipping_method)?.id);
+  const method = usable.find(({ id }) => id === free.shipping_method) ?? usable[0];
+  field.showValue(free.handed_over || !method || method.id);
   return field;
 }
 

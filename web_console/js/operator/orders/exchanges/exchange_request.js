@@ -6,6 +6,7 @@ import { toast } from "../../../lib/toast.js";
 import { warningNotice } from "../../widgets/error_notice.js";
 import { openFormDialog } from "../../widgets/form_dialog.js";
 import { readRequest, storeRequest } from "../new_order_request.js";
+import { countUnits } from "../order_copies.js";
 import { orderName } from "../order_labels.js";
 
 /**
@@ -66,6 +67,8 @@ export function resumeExchange(
 export function showExchange(/** @type {ExchangeRequest} */ { body, created, units }) {
   if (!created) throw new Error("The exchange has not been sent.");
   const text = `Order ${orderName(created)} created.`;
-  toast(body.restock_returned ? `${text} ${units} restocked.` : text);
+  const sold = created.staff_entry?.returned_sold ?? body.returned;
+  const isRestocked = body.restock_returned && countUnits(sold) === countUnits(body.returned);
+  toast(isRestocked ? `${text} ${units} restocked.` : text);
   location.assign(`#orders/${encodeURIComponent(created.id)}`);
 }

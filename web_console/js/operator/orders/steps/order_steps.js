@@ -2,7 +2,7 @@
 // Chooses the steps that staff can take on an order, such as packing, shipping and refunding it.
 
 import { REFUND_KEY_SECONDS } from "../../../../generated/constants.js";
-import { relatedOrderName } from "../order_copies.js";
+import { needsRefund, relatedOrderName } from "../order_copies.js";
 import {
   awaitsPaymentOnDelivery,
   doubtfulMatchNumber,
@@ -161,7 +161,7 @@ export function problemSteps(
   /** @type {Problem} */ problem,
   /** @type {Options["account"]} */ account,
 ) {
-  const isRefund = problem.reason === "refund_missing";
+  const isRefund = needsRefund(problem);
   const label = `${isRefund ? "Refund" : "Cancel"} ${relatedOrderName(problem.target)} …`;
   /** @type {Run} */
   const settle = (_order, _done, options) => settleExchange(problem, options);

@@ -10,11 +10,11 @@ import { openFormDialog, TextField } from "../../widgets/form_dialog.js";
 import { attempt } from "../../widgets/requests.js";
 import { openExchangeDialog } from "../exchanges/exchange_dialog.js";
 import { getOrder, updateOrder } from "../order_api.js";
-import { exchangeNotices, exchangeProblems, isInExchange } from "../order_copies.js";
+import { exchangeNotices, exchangeProblems, isInExchange, needsRefund } from "../order_copies.js";
 import { awaitsPaymentOnDelivery, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
 import { openRefundDialog, refundRoute } from "../refund_dialog.js";
-import { RestockField } from "../restock_advice.js";
+import { RestockField } from "../restock_field.js";
 import { AdditionBox, cancelAdditions, loadAdditions, reportFailures } from "./addition_boxes.js";
 import { noteFields, onSuccess } from "./step_forms.js";
 
@@ -76,16 +76,18 @@ function withSettlementOffer(order, done, options) {
 
 /** Open the dialog that cancels an exchange's free order, or refunds its original. */
 export async function settleExchange(
-  /** @type {Problem} */ { reason, units, target },
+  /** @type {Problem} */ problem,
   /** @type {Options} */ context,
 ) {
   const { account, reload } = context;
-  const order = await getOrder(target.id);
+  const order = await getOrder(problem.target.id);
   const { returned, copied_from: originalId } = order.staff_entry ?? {};
   const options = { ...context, original: returned && (await getOrder(originalId)) };
-  if (reason === "original_refunded") {
+  if (!needsRefund(problem)) {
     await cancel(order, reload, options);
   } else if (isRefundable(order) && account.hasPermission("payments")) {
+    // Only staff know which items of a free order stand for the refunded ones.
+    const units = problem.reason === "refund_missing" ? problem.units : [];
     refundUnits(order, withSettlementOffer(order, reload, options), { ...options, units });
   } else {
     const view = () => location.assign(`#orders/${encodeURIComponent(order.id)}`);

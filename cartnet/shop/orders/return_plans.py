@@ -1,0 +1,52 @@
+"""Decides which units a refund or a cancellation restocks after an exchange."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.orders.unit_counts import to_lines, units_by_item, unrefunded_units
+from cartnet.shop.refunds import history
+from cartnet.shop.refunds.restocks import ReturnPlan, plan_of
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.checkout.commands import RequestedLine
+    from cartnet.shop.orders.unit_counts import UnitCounts
+    from cartnet.shop.refunds.commands import RefundOrder
+
+EXCHANGING: Final = CommandRejected(
+    "unavailable", "This order's items are being exchanged: try again in a moment."
+)
+
+
+def plan_refund(tables: Tables, counts: UnitCounts, command: RefundOrder) -> ReturnPlan:
+    """Decide about a refund's units. Those of a named exchange are not sold."""
+    sold = () if command.exchange else counts.sold_share(command.lines)
+    units = units_by_item(command.lines)
+    is_last = bool(units) and units == unrefunded_units(counts.order)
+    returns_code = is_last and _is_all_back(tables, counts, sold, command.restock)
+    return ReturnPlan(sold, command.exchange, returns_code)
+
+
+def plan_cancellation(
+    tables: Tables, counts: UnitCounts, *, restock: bool
+) -> ReturnPlan:
+    """Decide about all units that an order has left."""
+    sold, is_last = to_lines(counts.sold), bool(counts.order.unrefunded_units())
+    return ReturnPlan(
+        sold, returns_code=is_last and _is_all_back(tables, counts, sold, restock)
+    )
+
+
+def _is_all_back(
+    tables: Tables, counts: UnitCounts, sold: tuple[RequestedLine, ...], restock: bool
+) -> bool:
+    """Return whether an order has a discount code, and restocks all its sold units.
+
+    The inventory cannot tell, because it is never asked to restock the other units.
+    """
+    if counts.order.discount_code is None or (sold and not restock):
+        return False
+    refunds = history.rows_of(tables, counts.row)
+    return all(row.restock or not plan_of(row).sold for row in refunds)

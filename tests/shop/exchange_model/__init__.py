@@ -1,0 +1,1 @@
+"""Compares a shop with an independent model of exchanges, refunds and stock."""
