@@ -21,7 +21,7 @@ from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import calls, contact_arguments, contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CorrectedLine, CorrectOrder
-from cartnet.shop.orders.copies import with_copies
+from cartnet.shop.orders.copies import with_added_to, with_additions, with_copies
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.exchanges import with_problem
 from cartnet.shop.orders.fulfilment import UNKNOWN, UNRETURNED
@@ -125,6 +125,7 @@ class OrderHandlers:
             if (customer := user(tables)) is None:
                 row = orders.by_id(tables, order) or UNKNOWN.raise_()
                 linked = with_problem(tables, row, with_copies(tables, row))
+                linked = with_additions(tables, row, linked)
                 holds = HoldReader(tables, [row], now)
                 return as_placed(for_staff(holds.add_to(row, linked)))
             if (found := orders.find(tables, customer, order)) is None:
@@ -286,7 +287,7 @@ class OrderHandlers:
                 tables, args.after, args.through, args.numbers
             )
             if args.with_access_keys:  # Mails say nothing of holds.
-                return EventOrders(orders.page_by_size(found))
+                return EventOrders(orders.page_by_size(_for_mail(tables, found)))
             return EventOrders(orders.page_by_size(_for_staff(tables, found, now)))
 
         return await self._dispatcher.read(context, query)
@@ -301,6 +302,13 @@ class OrderHandlers:
         if await dispatcher.read_linearizable(context, has_effect):
             await dispatcher.propose(command, context.deadline)
         return {}
+
+
+def _for_mail(tables: Tables, at_events: Iterable[Order]) -> Iterator[Order]:
+    """Yield the orders of events, and name each addition's first order."""
+    for order in at_events:
+        row = orders.by_id(tables, order.id) if order.staff_entry else None
+        yield order if row is None else with_added_to(tables, row, order)
 
 
 def _for_staff(tables: Tables, at_events: Iterable[Order], now: int) -> Iterator[Order]:
