@@ -560,6 +560,12 @@ CAUSES: Final = (
         "not_shipped too_many_returned",
     ),
     Cause(
+        "refund_order",
+        "shop.orders.exchange_refunds:NOT_EXCHANGED",
+        "The order in `exchange` is no standing exchange for the units in `lines`",
+        "not_exchanged",
+    ),
+    Cause(
         "create_order",
         "shop.staff_orders.additions:CANCELLED shop.staff_orders.additions:SHIPPED"
         " shop.staff_orders.additions:IS_ADDITION",

@@ -93,8 +93,9 @@ def undo_restock(
         lost = "its cancellation"
     else:
         units = sum_rows(restock.lines)
-        is_refund = restock.refund != restock.order_index and units
-        lost = f"the refund of {describe_units(units)}" if is_refund else "its return"
+        lost = f"the refund of {describe_units(units) or 'exchanged units'}"
+        if restock.refund == restock.order_index:
+            lost = "its cancellation"
         restocked_units = allocation.restocked_units - units.total()
         allocation = replace(allocation, restocked_units=restocked_units)
     objects.remove(restock)
