@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 from tests.released import LATEST, source
-from tests.released.copied_orders import CopiedOrders
 from tests.released.files import without_new_fields
 from tests.released.rolling_shop import (
     ONE_REPLICA_EACH,
@@ -19,6 +18,7 @@ from tests.released.rolling_shop import (
     start,
     wait_until_started,
 )
+from tests.shop.customers.copied_orders import CopiedOrders
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient

@@ -183,6 +183,8 @@ def test_only_invoices_name_an_erased_customer(
     with temporary_cluster(
         tmp_path / "shop", groups, console=True, **options
     ) as cluster:
+        with (cluster.folder / "cartnet.ini").open("a") as file:
+            file.write("proxies = 127.0.0.1\n")  # Apps need HTTPS.
         cluster.start_all()
         with cluster.operator() as staff:
             search = Search(cluster, staff, fill(cluster, staff))

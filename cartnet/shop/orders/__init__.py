@@ -27,6 +27,7 @@ Read in this order::
     contacts.py           encodes a customer's contact details
     contact_arguments.py  builds contact details from a call's arguments
     references.py         reads an order number from a transfer reference
+    erased_references.py  the fingerprints that replace erased payment references
     next_number.py        lets staff raise the next order number
     search/               searches a shard's orders
     statuses.py           sums up an order's state in one word, as WooCommerce does
