@@ -6,6 +6,7 @@ Read in this order::
     typed_references.py  erases the payment references that can name a customer
     guest_orders.py      moves a guest's orders to a new account
     email_change.py      gives an account's new email address to its open orders
+    email_rules.py     applies that change to one order
     calls.py             the calls about a customer's data, and those of returns.py
     commands.py          the commands that these calls propose
     results.py           the responses about a customer's data

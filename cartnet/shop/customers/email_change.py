@@ -7,7 +7,7 @@ The account changes after them, so a retry still finds the orders with the old a
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -16,22 +16,15 @@ from cartnet.replication.objects import group
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.customers.deletion import open_orders
-from cartnet.shop.orders import contacts, events
+from cartnet.shop.customers.email_rules import list_correctors
+from cartnet.shop.orders import contacts
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
-from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, PENDING, SWAPPING
-from cartnet.shop.orders.rules import by_id
 
 if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.orders.tables import OrderRow
-
-EMAIL_CHANGES_MAILED_MAX: Final = 3
-"""The most mails about one order that its customer causes by changing the account's
-email address. Anyone can type a stranger's address, so further changes have no mail.
-"""
 
 
 async def correct_open_orders(
@@ -97,43 +90,4 @@ def _follows_account(
         return False
     if old is not None and email == contacts.fold_email(old):
         return True
-    return _correctors(tables, order)[-1:] == [order.username]
-
-
-def _correctors(tables: Tables, order: OrderRow) -> list[str | None]:
-    """Return the author of each correction of an order, oldest first."""
-    history = events.history(tables, order)
-    return [event.by for event in history if event.what == "corrected"]
-
-
-def change_email(
-    tables: Tables, now: int, command: ChangeOrderEmail
-) -> CommandRejected | None:
-    """Replace an order's contact and its private link, which the old mailbox has."""
-    order = by_id(tables, command.order)
-    if order is None or order.username != command.user:
-        return None
-    if contacts.digest(order.contact) != command.replaces:
-        return CHANGED_MEANWHILE
-    if order.placed_at is None:
-        return PENDING
-    if order.pending_swap is not None:
-        return SWAPPING
-    if order.counted_changes >= APP_CHANGES_MAX:
-        return None  # Staff need the remaining changes to ship and refund the order.
-    own_changes = _correctors(tables, order).count(order.username)
-    corrected = replace(
-        order,
-        contact=command.contact,
-        found_by=command.found_by,
-        access_key=command.access_key,
-    )
-    events.record(
-        tables,
-        now,
-        corrected,
-        "corrected",
-        command.by or order.username,
-        unmailed=command.by is None and own_changes >= EMAIL_CHANGES_MAILED_MAX,
-    )
-    return None
+    return list_correctors(tables, order)[-1:] == [order.username]

@@ -12,7 +12,7 @@ from cartnet.shop.accounts.other_shards import check_handled
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted
 from cartnet.shop.customers import (
     deletion,
-    email_change,
+    email_rules,
     guest_data,
     guest_orders,
     released_names,
@@ -62,7 +62,7 @@ def _erase_guest_order(
 def _change_email(
     tables: Tables, index: int, now: int, command: ChangeOrderEmail
 ) -> CommandResult | None:
-    return email_change.change_email(tables, now, command)
+    return email_rules.change_email(tables, now, command)
 
 
 def _raise_epoch(tables: Tables, index: int, now: int, command: RaiseEpoch) -> None:

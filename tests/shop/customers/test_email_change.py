@@ -9,7 +9,7 @@ from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX
-from cartnet.shop.customers.email_change import EMAIL_CHANGES_MAILED_MAX
+from cartnet.shop.customers.email_rules import EMAIL_CHANGES_MAILED_MAX
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.notifications.samples import latest

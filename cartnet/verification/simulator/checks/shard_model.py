@@ -125,7 +125,8 @@ class ShardModel(LogModel):
             case "remove_consent":
                 self.orders.remove_consent(self.date, **command)
             case "change_order_email":
-                self.orders.change_email(self.date, command)
+                if not self.following.blocks(kind, command):
+                    self.orders.change_email(self.date, command)
             case "follow_order":
                 self._follow(command)
             case "finish_checkout":
