@@ -102,16 +102,6 @@ class ViewOrderArgs(GetOrderArgs, frozen=True):
     access_key: LinkSecret
 
 
-class OwnOrdersPage(OrdersPage, omit_defaults=True, frozen=True):
-    """A page of the caller's orders, newest first.
-
-    :ivar missing_shards: The shards whose orders of this account are left out, because
-        they do not respond, or because the call was sent straight to one shard.
-    """
-
-    missing_shards: tuple[str, ...] = ()
-
-
 class FindOrders(Arguments, frozen=True):
     """The filters of a search for orders.
 
@@ -426,7 +416,7 @@ LIST_ORDERS: Final = Call(
     "shopper",
     "List the caller's orders, newest first. Pass `next` as `before` to get the"
     " next page",
-    OwnOrdersPage,
+    OrdersPage,
     http="GET /orders",
     errors=("not_found",),
     is_read=True,

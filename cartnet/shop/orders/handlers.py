@@ -31,6 +31,7 @@ from cartnet.shop.orders.holds.reads import HoldReader
 from cartnet.shop.orders.results import (
     EventOrders,
     Order,
+    OrdersPage,
     PlacedOrder,
     as_placed,
 )
@@ -100,14 +101,14 @@ class OrderHandlers:
 
     async def _list_orders(
         self, context: RequestContext[calls.ListOrdersArgs]
-    ) -> Response[calls.OwnOrdersPage]:
+    ) -> Response[OrdersPage]:
         user, args = self._dispatcher.user_query(context), context.args
 
-        def query(tables: Tables) -> calls.OwnOrdersPage:
+        def query(tables: Tables) -> OrdersPage:
             username = user(tables)
             page = orders.list_page(tables, username, args.limit, args.before)
             account = tables.get(AccountRow, username)
-            return calls.OwnOrdersPage(
+            return OrdersPage(
                 tuple(map(for_download, page.orders)),
                 page.next,
                 missing_shards=() if account is None else names_of(account),

@@ -668,6 +668,10 @@ def as_placed(order: Order) -> PlacedOrder:
 class OrdersPage(Orders, omit_defaults=True, frozen=True):
     """A page of orders, newest first. Pass ``next`` as ``before`` to get the next page;
     it is null on the last page.
+
+    :ivar missing_shards: The shards whose orders of this account are left out, because
+        they do not respond, or because the call was sent straight to one shard.
     """
 
     stale: bool = False
+    missing_shards: tuple[str, ...] = ()

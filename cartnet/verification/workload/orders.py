@@ -79,8 +79,13 @@ def check(history: OperationHistory, tally: Tally) -> None:
     for operation in history.operations:
         if operation.outcome == "ok" and operation.call in ("checkout", "list_orders"):
             users[operation.user].append(operation)
-    for operations in users.values():
-        _check_user(operations, tally)
+    for user in sorted(users.keys() - find_keepers(history)):
+        _check_user(users[user], tally)
+
+
+def find_keepers(history: OperationHistory) -> set[str]:
+    """Return the users who keep guests' orders. Their lists can lose orders again."""
+    return {each.user for each in history.operations if each.call == "keep_order"}
 
 
 def check_total(checkout: Operation, total: int, tally: Tally) -> None:
@@ -137,7 +142,9 @@ def _placed(operation: Operation) -> list[Any]:
     if operation.call == "checkout":
         return [operation.response]
     rows = operation.response["orders"]
-    return [order for order in rows if order["status"] != "pending"]
+    # An order that staff entered can leave the list when they correct its address.
+    own = [order for order in rows if "staff_entry" not in order]
+    return [order for order in own if order["status"] != "pending"]
 
 
 def _check_complete(listed: Operation, known: dict[str, Any], tally: Tally) -> None:

@@ -11,6 +11,7 @@ from cartnet.verification.workload.accountant import Accountant
 from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.clerks.copier import Copier
+from cartnet.verification.workload.clerks.keeper import Keeper
 from cartnet.verification.workload.clerks.maker import Maker
 from cartnet.verification.workload.clerks.mover import Mover
 from cartnet.verification.workload.clerks.shipper import Shipper
@@ -132,7 +133,7 @@ class Workload:
             self._accountant = Accountant(context, profile)
             # An importer's limits assume that the items' size does not change.
             makers = () if profile.imports else (Maker,)
-            for kind in (Clerk, Copier, *makers, Shipper, Swapper, Mover):
+            for kind in (Clerk, Copier, *makers, Shipper, Swapper, Mover, Keeper):
                 context = self._context(self._register_host(kind.role))
                 self._clerks.append(kind(context, profile))
         self._reviewer: Reviewer | None = None

@@ -20,6 +20,7 @@ Read in this order::
     offers_model.py     the reference model of sales, codes and the tax table
     shard_model.py      the reference model of a shard
     order_model.py      the reference model of a shard's orders
+    owners_model.py     the reference model of the owners of those orders
     replay.py           a full replay of a log through the real state machine (R10)
     tables.py           tables against the models (S1, S6, S7, S9, D, I, K, O)
     catalogue.py        items, import jobs, feeds and search against the model (F3, S7)

@@ -23,7 +23,12 @@ from typing import TYPE_CHECKING, Any
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import models
 from cartnet.verification.workload.linearizable import TimedStep
-from cartnet.verification.workload.orders import ORDER_CALLS, check_total, count_swaps
+from cartnet.verification.workload.orders import (
+    ORDER_CALLS,
+    check_total,
+    count_swaps,
+    find_keepers,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -55,10 +60,13 @@ def check(
     begun = {
         name: o for model in shards.values() for name, o in model.orders.begun.items()
     }
+    keepers = find_keepers(history)
     acknowledged, steps = set(), []
     for operation in history.operations:
         if operation.call == "list_orders" and operation.outcome == "ok":
-            _check_list(operation, tally, begun)
+            _check_list(
+                operation, tally, begun, may_be_merged=operation.user in keepers
+            )
         if operation.is_repeat or operation.key is None:
             continue
         if operation.call == "create_account":
@@ -141,14 +149,18 @@ def _is_shown(model: OrderModel, order: dict[str, Any]) -> bool:
 
 
 def _check_list(
-    operation: Operation, tally: Tally, begun: Mapping[str, OrderModel]
+    operation: Operation,
+    tally: Tally,
+    begun: Mapping[str, OrderModel],
+    *,
+    may_be_merged: bool,
 ) -> None:
     for order in operation.response["orders"]:
         model = begun.get(order["id"])
         tally.require(
             "O1 O2 listed orders match the log",
             model is not None
-            and model.user == operation.user
+            and _was_owned(model, order["user"], operation.user)
             and _is_shown(model, order),
             operation,
             ", but ",
@@ -157,11 +169,20 @@ def _check_list(
             model,
         )
     names = [order["id"] for order in operation.response["orders"]]
+    times = [order["placed_at"] or 0 for order in operation.response["orders"]]
+    # The list of an account with orders on several shards is sorted by time.
     tally.require(
         "O5 a list begins with the newest order",
-        names == [name for name in reversed([*begun]) if name in names],
+        names == [name for name in reversed([*begun]) if name in names]
+        or (may_be_merged and times == sorted(times, reverse=True)),
         operation,
     )
+
+
+def _was_owned(order: OrderModel, shown: str, caller: str) -> bool:
+    """Return whether an order has had the owner that a caller's list shows."""
+    has_had = shown in (order.present_owner, *order.former_owners)
+    return has_had and (shown == caller or shown.startswith("~~"))
 
 
 def _unacknowledged_orders(

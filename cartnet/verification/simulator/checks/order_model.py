@@ -96,6 +96,7 @@ class OrderModel:
     :ivar has_refunds: whether the shard stores refunds for the order.
     :ivar pays_on_delivery: whether the customer chose to pay on delivery.
     :ivar owner: the user to whom it has passed from ``user``, if any.
+    :ivar is_assigned: whether a corrected email address can take it from that owner.
     :ivar method: the id of its payment method, if it has one.
     :ivar is_clearing: whether a payment that takes days is under way.
     :ivar holders: those who keep the order from being packed and shipped.
@@ -132,6 +133,8 @@ class OrderModel:
     pays_on_delivery: bool = False
     method: str | None = None
     owner: str | None = None
+    former_owners: set[str] = field(default_factory=set)
+    is_assigned: bool = False
     is_clearing: bool = False
     holders: list[str] = field(default_factory=list)
     is_erased: bool = False
@@ -165,6 +168,10 @@ class OrderModel:
     def is_busy(self) -> bool:
         """True while changes to the order must wait for its checkout or a swap."""
         return self.purchase is None or self.pending_swap is not None
+
+    @property
+    def present_owner(self) -> str:
+        return self.owner or self.user
 
     @property
     def has_email(self) -> bool:
@@ -301,7 +308,9 @@ class ShardOrdersModel:
         return sum(
             dict(order.lines).get(item, 0)
             for order in self.known.values()
-            if order.user == user and order.counts_as_unpaid
+            if order.present_owner == user
+            and order.counts_as_unpaid
+            and not order.entry
         )
 
     def finish(
@@ -347,7 +356,7 @@ class ShardOrdersModel:
         :param by: the staff member or customer who sent the command.
         """
         order = self.known.get(command["order"])
-        if order is None or not (is_staff or order.user == by):
+        if order is None or not (is_staff or order.present_owner == by):
             return True
         # A payment does not wait for a swap, or the order could expire although paid.
         if order.purchase is None or (order.is_busy and kind != "confirm_payment"):
@@ -508,12 +517,12 @@ class ShardOrdersModel:
     def change_email(self, date: int, command: dict[str, Any]) -> None:
         """Give an order its account's new address, unless it has changed or is busy."""
         model = self.known.get(command["order"])
-        if model is None or model.is_erased or model.user != command["user"]:
+        if model is None or model.is_erased or model.present_owner != command["user"]:
             return
         is_free = not model.is_busy and model.changes < APP_CHANGES_MAX
         if is_free and _digest(model) == command["replaces"]:
             model.contact = command["contact"]
-            by = command.get("by", model.user)
+            by = command.get("by", model.present_owner)
             self.record(command["order"], date, "corrected", by, None)
 
     def finish_restock(self, name: str) -> None:
@@ -616,7 +625,7 @@ class ShardOrdersModel:
         date: int,
         is_staff: bool,
     ) -> None:
-        if order.is_clearing and not is_staff:
+        if (order.is_clearing or order.entry) and not is_staff:
             return
         if order.delivery == "shipped" and "unreturned" in command.get("unless", ()):
             return

@@ -22,6 +22,7 @@ from cartnet.verification.simulator.checks.order_model import (
     Purchase,
     ShardOrdersModel,
 )
+from cartnet.verification.simulator.checks.owners_model import OwnersModel, email_of
 
 
 @dataclass
@@ -62,6 +63,7 @@ class ShardModel(LogModel):
         self.changes = OrderChangesModel(self.orders)
         self.following = FollowingModel(self.orders)
         self._exchanges = ExchangesModel(self.orders, self.following)
+        self._owners = OwnersModel(self.orders)
         self._sessions: dict[str, str] = {}
         self._created_at: dict[str, int] = {}
         self._epoch = 0
@@ -71,9 +73,24 @@ class ShardModel(LogModel):
         command = self.read(payload)
         kind = command.pop("do")
         self.changes.verdicts.clear()
+        order = self.orders.known.get(command.get("order", ""))
+        email = email_of(order) if order else ""
+        self._apply_command(index, kind, command)
+        if order and kind in ("correct_order", "follow_order"):
+            self._owners.correct(command["order"], email)
+
+    def _apply_command(self, index: int, kind: str, command: dict[str, Any]) -> None:
+        is_refused = isinstance(self.outcome.result, CommandRejected)
         match kind:
-            case "note_ahead" | "record_currency" | "revoke_resets" | "change_account":
+            case "note_ahead" | "record_currency" | "revoke_resets" | "add_other_shard":
                 pass
+            case "change_account":
+                if not is_refused:
+                    self._owners.emails[command["username"]] = command["email"] or ""
+            case "keep_order":
+                if not is_refused:
+                    owner = command.get("alias") or self._sessions[command["session"]]
+                    self._owners.keep(command["order"], owner)
             case "finish_documents" | "store_legacy_documents" | "erase_buyers":
                 pass  # Documents have checks of their own.
             case "remove_shard_notices" | "remove_login_changes":
@@ -173,7 +190,7 @@ class ShardModel(LogModel):
     def _erase(self, name: str) -> None:
         order = self.orders.known[name]
         self._anonymise(name)
-        cart = self.carts.get(order.user, CartModel())
+        cart = self.carts.get(order.present_owner, CartModel())
         if any(cart.texts.get(item) for item in cart.lines):
             cart.version += 1
             cart.texts = {}
@@ -191,7 +208,7 @@ class ShardModel(LogModel):
         may_be_erased = original.is_erased and (order.follows or order.ships_with)
         match getattr(self.outcome.result, "outcome", None):
             case "transferred" if not original.is_erased:
-                order.owner = original.owner or original.user
+                self._owners.place(name)
             case "erased" if may_be_erased:
                 self._anonymise(name)
             case "cleaned" if order.is_erased:
@@ -274,6 +291,10 @@ class ShardModel(LogModel):
 
     def _begin_staff_order(self, index: int, command: dict[str, Any]) -> None:
         user, key, entry = command["username"], command["key"], command["entry"]
+        if "user" in command:
+            if command["user"] not in self.accounts:
+                return
+            entry = {**entry, "account": command["user"]}
         if self.group_id is not None and (entry["by"], key) not in self.keys:
             lines = [(line["item"], line["quantity"]) for line in command["lines"]]
             order = OrderModel(user, key, lines, command.get("contact"), entry)
@@ -324,6 +345,8 @@ class ShardModel(LogModel):
                 model.has_saved_settings = True
                 model.currency = breakdown.get("currency")
                 payment_seconds = breakdown.get("payment_seconds", 0)
+            if model.entry and self.format_version >= versions.V15:
+                self._owners.place(order)
             has_a_day = model.entry and self.format_version >= versions.V15
             if payment_seconds and (model.ships_with or has_a_day):
                 payment_seconds = max(payment_seconds, DAY_SECONDS)

@@ -1,0 +1,92 @@
+"""A reference model of the owners of a shard's orders."""
+
+from __future__ import annotations
+
+import json
+from hashlib import sha256
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from cartnet.verification.simulator.checks.order_model import (
+        OrderModel,
+        ShardOrdersModel,
+    )
+
+
+class OwnersModel:
+    """Predicts to whom an order passes when it is placed, kept or corrected.
+
+    :ivar emails: the email address of each account that has one.
+    """
+
+    def __init__(self, orders: ShardOrdersModel) -> None:
+        self.emails: dict[str, str] = {}
+        self._orders = orders
+
+    def place(self, name: str) -> None:
+        """Give an order that staff entered to its account, or its original's owner."""
+        order = self._orders.known[name]
+        original = self._orders.known.get(order.entry.get("copied_from", ""))
+        if "account" in order.entry:
+            self._transfer(name, order.entry["account"], is_assigned=True)
+        elif original is None or original.purchase is None or original.is_erased:
+            return
+        elif order.follows or order.entry.get("ships_with"):
+            self._transfer(
+                name, original.present_owner, is_assigned=original.is_assigned
+            )
+        elif email_of(order) and email_of(order) == email_of(original):
+            self._transfer(name, original.present_owner, is_assigned=True)
+
+    def keep(self, name: str, owner: str) -> None:
+        """Apply a ``keep_order`` whose session and access key were accepted."""
+        known = self._orders.known
+        email, taken = email_of(known[name]), [name]
+        if not _is_free_for(known[name], owner):
+            return
+        for parent in taken:  # The list grows meanwhile.
+            taken += [
+                each
+                for each, order in known.items()
+                if parent in _parents(order) and each not in taken
+                if _is_free_for(order, owner) and email and email_of(order) == email
+            ]
+        for each in taken:
+            if known[each].present_owner != owner:
+                self._transfer(each, owner, is_assigned=True)
+
+    def correct(self, name: str, old_email: str) -> None:
+        """Release an assigned order that staff have addressed to somebody else."""
+        order = self._orders.known[name]
+        harmless = "", old_email, self.emails.get(order.present_owner, "").lower()
+        if order.is_assigned and email_of(order) not in harmless:
+            guest = "~" + sha256(f"released {name}".encode()).hexdigest()[:32]
+            self._transfer(name, guest, is_assigned=False)
+
+    def _transfer(self, name: str, owner: str, *, is_assigned: bool) -> None:
+        order, events = self._orders.known[name], self._orders.events
+        for at, event in enumerate(events):
+            if (event.order, event.by) == (name, order.present_owner):
+                events[at] = event._replace(by=owner)
+        order.former_owners.add(order.present_owner)
+        order.owner, order.is_assigned = owner, is_assigned
+
+
+def email_of(order: OrderModel) -> str:
+    """Return an order's email address in lower case, or an empty string."""
+    contact: dict[str, Any] = json.loads(order.contact or "{}")
+    return str(contact.get("email") or "").lower()
+
+
+def _is_free_for(order: OrderModel, owner: str) -> bool:
+    is_guests = order.present_owner.startswith(
+        "~"
+    ) and not order.present_owner.startswith("~~")
+    is_takeable = order.purchase is not None and not order.is_erased
+    return is_takeable and (is_guests or order.present_owner == owner)
+
+
+def _parents(order: OrderModel) -> list[str]:
+    """Return the ids of the orders that take this one with them when they are kept."""
+    parents = [order.entry["copied_from"]] if order.follows or order.ships_with else []
+    return parents if order.status == "cancelled" else [*parents, order.ships_with]

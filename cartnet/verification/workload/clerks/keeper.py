@@ -1,0 +1,111 @@
+"""A workload client that adds its orders as a guest to its account."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, override
+
+from cartnet.base.timeouts import gather
+from cartnet.verification.workload.choices import ADDRESSES
+from cartnet.verification.workload.clerks.clerk import Clerk
+from cartnet.verification.workload.operator import NAME
+
+if TYPE_CHECKING:
+    from cartnet.verification.workload.caller import ClientContext
+    from cartnet.verification.workload.load_profile import LoadProfile
+
+
+class Keeper(Clerk):
+    """Keeps guests' orders on any shard, while staff add to them and correct them."""
+
+    role = "keeper"
+
+    def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
+        super().__init__(context, profile)
+        self._sessions: dict[str, str] = {}
+
+    @override
+    async def _enter_order(self) -> None:
+        if not self._has_seen_settings or not await self._sign_in():
+            return
+        contact = {"email": f"{self.new_key()}@example.org"}
+        if (order := await self._buy_as_guest(contact)) is None:
+            return
+        link = {"order": order["id"], "access_key": order["access_key"]}
+        added = {"copied_from": order["id"], "ships_with": order["id"]}
+        kept, _ = await gather(
+            [
+                self._send(self.name, "keep_order", link),
+                self._enter({"contact": contact, **added}),
+            ]
+        )
+        if kept is None:
+            return
+        await self._check_listed(kept)
+        if self.random.random() < 0.5:
+            await self._enter({"contact": contact, "user": self.name})
+        else:
+            stranger = {"order": order["id"], "contact": {"email": "eve@example.org"}}
+            await self.call(NAME, "correct_order", stranger, key=self.new_key())
+
+    async def _sign_in(self) -> bool:
+        if self.name not in self._sessions:
+            args = {"username": self.name, "password": "a keeper's password"}
+            for call, key in ("create_account", self.new_key()), ("login", None):
+                done = await self.call(
+                    self.name, call, args, key=key, anonymous=True, keep_retrying=True
+                )
+            if done.outcome == "ok":
+                self._sessions[self.name] = done.response["session"]
+        return self.name in self._sessions
+
+    async def _buy_as_guest(self, contact: dict[str, str]) -> Any:
+        guest = (await self.call("", "create_guest", anonymous=True)).response
+        if guest is None:
+            return None
+        user, item = guest["user"], self.random.choice(self.scope.items[:3])
+        self._sessions[user] = guest["session"]
+        line = {"item": item, "quantity": 1}
+        await self._send(user, "add_to_cart", line, self.new_key())
+        checkout = {
+            "address": {"name": "A", "line1": "1 Main St", **ADDRESSES[0]},
+            "contact": contact,
+            "shipping_method": "pickup",
+            "payment_method": "bank_transfer",
+        }
+        return await self._send(user, "checkout", checkout, self.new_key())
+
+    async def _enter(self, more: dict[str, Any]) -> None:
+        args = self._draw_order() | more
+        args.pop("handed_over", None)
+        entered = await self.call(NAME, "create_order", args, key=self.new_key())
+        is_owned = entered.outcome == "ok" and entered.response["user"] == self.name
+        self.tally.reached["a staff order went to an account"] += is_owned
+
+    async def _check_listed(self, kept: dict[str, Any]) -> None:
+        """Check that the account lists an order, unless staff have taken it away."""
+        page = await self._send(self.name, "list_orders", {"limit": 1000})
+        now = (await self.call(NAME, "get_order", {"order": kept["id"]})).response
+        if not (page and now) or "missing_shards" in page or page["next"]:
+            return
+        is_listed = any(order["id"] == kept["id"] for order in page["orders"])
+        self.tally.require(
+            "O5 an account lists the orders that it has kept",
+            is_listed or now["user"] != kept["user"],
+            *(kept, ", but the list is ", page),
+        )
+        is_elsewhere = kept["user"] != self.name
+        self.tally.reached["an order was kept on another shard"] += is_elsewhere
+
+    async def _send(
+        self, user: str, call: str, args: dict[str, Any], key: str | None = None
+    ) -> Any:
+        session = self._sessions[user]
+        return (await self.call(user, call, args, key=key, session=session)).response
+
+    @override
+    async def _random_operation(self, order: dict[str, Any]) -> None:
+        """Leave other customers' orders to the other clerks."""
+
+    @override
+    def _session_of(self, user: str) -> str | None:
+        return self._sessions.get(user, self.session)
