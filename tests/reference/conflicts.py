@@ -479,9 +479,10 @@ CAUSES: Final = (
     ),
     Cause(
         "move_payment",
-        "shop.payments.move_target:check_target",
-        "No order has the number `to`, or that order is unpaid or cancelled",
-        "target_unknown target_unpaid",
+        "shop.payments.move_target:_refuse",
+        "No order has the number `to`; that order is unpaid, cancelled or a test; or it"
+        " is no copy, and has another buyer and another total",
+        "target_unknown target_unpaid target_unrelated",
     ),
     Cause(
         "refund_order",

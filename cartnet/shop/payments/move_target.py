@@ -1,16 +1,17 @@
-"""Checks that the target of ``move_payment`` has a payment.
+"""Checks that the target of ``move_payment`` can have the same payment.
 
 The target may be on another shard than the cancelled order, so a balancer does this.
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NoReturn
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.sender import send
 from cartnet.shop.orders.calls import FIND_ORDERS
+from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.refunds.history import MOVED
 
 if TYPE_CHECKING:
@@ -30,22 +31,43 @@ def needs_check(order: Order, to: int) -> bool:
     return to not in (order.number, matched) and str(to) not in moves
 
 
-async def check_target(shards: Iterable[Client], number: int, deadline: float) -> None:
-    """Refuse a number unless its order is placed and has a payment."""
+async def check_target(
+    shards: Iterable[Client], order: Order, number: int, deadline: float
+) -> None:
+    """Refuse a number unless its order may have been paid with ``order``'s payment."""
     search = FIND_ORDERS(numbers=(number,))
     pages = await gather(
         send(shard.call, search, resend=True, deadline=deadline) for shard in shards
     )
-    found = [order for page in pages for order in page.orders]
+    found = [target for page in pages for target in page.orders]
     if not found:
-        raise ApiError(
-            "conflict",
-            f"There is no order {number}. Give the number of the paid copy.",
-            {"field": "to", "reason": "target_unknown"},
-        )
-    if not any(order.status == "placed" and order.payment for order in found):
-        raise ApiError(
-            "conflict",
-            f"Order {number} is unpaid or cancelled. Give the number of the paid copy.",
-            {"field": "to", "reason": "target_unpaid"},
-        )
+        _refuse("target_unknown", f"There is no order {number}.")
+    paid = [
+        target
+        for target in found
+        if target.status == "placed" and target.payment
+        if order.counts_as_test() or not target.counts_as_test()
+    ]
+    if not paid:
+        _refuse("target_unpaid", f"Order {number} is unpaid, cancelled or a test.")
+    if not any(_is_related(order, target) for target in paid):
+        _refuse("target_unrelated", f"Order {number} has another buyer and total.")
+
+
+def _is_related(order: Order, target: Order) -> bool:
+    """Return whether a target is an order's copy, or has its total or its buyer."""
+    is_copy = target.staff_entry and target.staff_entry.copied_from == order.id
+    email = _email_of(order)
+    has_same_email = email is not None and email == _email_of(target)
+    has_same_buyer = has_same_email or order.user == target.user
+    return bool(is_copy) or has_same_buyer or order.total == target.total
+
+
+def _email_of(order: Order) -> str | None:
+    email = order.contact.email if order.contact else None
+    return fold_email(email) if email else None
+
+
+def _refuse(reason: str, problem: str) -> NoReturn:
+    message = f"{problem} Give the number of the paid copy."
+    raise ApiError("conflict", message, {"field": "to", "reason": reason})

@@ -179,7 +179,7 @@ class PaymentRoutes:
         order = await self._records.find_order(args.order)
         if order and move_target.needs_check(order, args.to):
             shards = await self._forwarder.shards.all(deadline)
-            await move_target.check_target(shards, args.to, deadline)
+            await move_target.check_target(shards, order, args.to, deadline)
         return await self._move_payment(context)
 
     async def _get_stripe_status(self, context: RequestContext) -> StripeStatus:

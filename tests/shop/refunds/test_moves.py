@@ -120,3 +120,25 @@ def test_it_needs_the_right_payments_which_shows_no_contact(shop):
 
     token = shop.staff("create_token", name="bank", rights=["payments"])["token"]
     assert "contact" not in shop.ask("move_payment", token, order=order["id"], to=77)
+
+
+def test_a_real_payment_does_not_move_to_a_test_order(shop):
+    trial = shop.staff("create_trial_link")["trial"]
+    order, test = paid_late(shop), shop.pay(shop.buy(trial=trial))
+
+    with pytest.raises(ApiError) as refusal:
+        move(shop, order, test["number"])
+
+    assert refusal.value.details == {"field": "to", "reason": "target_unpaid"}
+
+
+def test_another_amount_moves_only_to_the_same_buyer(shop):
+    order, own = paid_late(shop), shop.pay(shop.buy(units={"mug": 1}))
+    other = shop.pay(shop.buy(shop.bob, {"mug": 1}))
+    shop.staff("correct_order", order=other["id"], contact={"email": "bob@example.com"})
+
+    with pytest.raises(ApiError) as refusal:
+        move(shop, order, other["number"])
+
+    assert refusal.value.details == {"field": "to", "reason": "target_unrelated"}
+    assert move(shop, order, own["number"])["payment"]["refund"] == "done"
