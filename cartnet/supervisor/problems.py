@@ -79,8 +79,9 @@ KINDS: Final = {
         is_notice=True,
     ),
     "backup_ahead": Kind(
-        "the shop has lost orders that its off-site backup has",
-        f"See {cite_manual('operator/restoring', 'After a snapshot was put back')}.",
+        "the off-site backup has orders that the shop lacks",
+        f"See {cite_manual('operator/restoring', 'After a snapshot was put back')},"
+        f" or {cite_manual('operator/repair', 'A second server')}.",
     ),
     "numbers_warning": Kind(
         "order and invoice numbers have changed after an interruption",

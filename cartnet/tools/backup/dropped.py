@@ -56,7 +56,7 @@ _KINDS: Final = {
     "dispute_open": "dispute",
     "dispute_won": "won dispute",
     "dispute_lost": "lost dispute",
-    "corrected": "address correction",
+    "corrected": "contact or consent change",
     "text_corrected": "text correction",
     SWAPPED: "swap",
     "held": "hold",

@@ -303,7 +303,7 @@ class _ChainDownloader:
             reason = re.split(r"(?<=\.)\s", str(error))[0]  # Its advice does not apply.
             which = "Further" if later.losses else "The"
             later.warnings.append(
-                f"Warning: {which} orders after that time cannot be listed. {reason}"
+                f"Warning: {which} later orders cannot be listed. {reason}"
             )
 
     def _list_copies(self, chain: StoredChain) -> list[str]:

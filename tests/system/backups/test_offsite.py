@@ -303,7 +303,7 @@ def test_damage_in_the_bucket_is_named_and_nothing_is_restored(tmp_path):
 
         report = restore(new, address, *advice[1].split())
         assert "The bucket lacks an intact copy of 1 picture" in report
-        assert "The orders after that time cannot be listed. The object" in report
+        assert "The later orders cannot be listed. The object" in report
         assert orders_of(new, "ada") == {first}
 
 

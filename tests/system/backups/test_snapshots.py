@@ -628,7 +628,7 @@ def test_bucket_that_answers_late_raises_a_problem(shop, groups, owner):
 
         start(cluster)
         mail = owner.expect_start(
-            "the shop has lost orders that its off-site backup has", "stop cartnet now"
+            "the off-site backup has orders that the shop lacks", "stop cartnet now"
         )
         assert ("backup_ahead", "") in listed(cluster)
         cluster.stop()
