@@ -106,6 +106,12 @@ CAUSES: Final = (
         " refunded. `details.orders` has the ids of the first few",
     ),
     Cause(
+        "keep_order",
+        "shop.kept_orders.rules:HAS_ACCOUNT",
+        "The order belongs to another account",
+        "has_account",
+    ),
+    Cause(
         "erase_order",
         "shop.customers.guest_handlers:_erase_order",
         "The order belongs to an account",
@@ -243,6 +249,12 @@ CAUSES: Final = (
         "cancel_order",
         "shop.orders.fulfilment:PLACED",
         "A customer tries to cancel an order that is already placed",
+    ),
+    Cause(
+        "cancel_order",
+        "shop.orders.machine:_ENTERED_BY_STAFF",
+        "A customer tries to cancel an order that staff entered",
+        "staff_entry",
     ),
     Cause(
         "cancel_order",
@@ -735,6 +747,7 @@ INTERNAL: Final = frozenset(
         "replication.replica.reconfiguration:add",
         "replication.replica.reconfiguration:remove",
         "replication.replica.replica:call",
+        "shop.accounts.other_shards:check_handled",
         "shop.checkout.allocation:OTHER_ORDER",
         "shop.checkout.restocks:ALREADY_RESTOCKED",
         "shop.checkout.restocks:NOT_ALLOCATED",

@@ -34,6 +34,8 @@ Read in this order::
     views.py              the parts of an order that each audience may see
     handlers.py           handles order calls in a shard
     routes.py             routes order calls at a balancer
+    merged_pages.py       merges several shards' pages of orders
+    other_shards.py       reaches the other shards on which an account has orders
     shard_ids.py          finds the shard of an order id
     event_reports.py      reports a shard's event count to the inventory
     feed_offsets.py       assigns feed offsets in the inventory's state machine

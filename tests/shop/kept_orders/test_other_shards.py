@@ -63,6 +63,15 @@ def test_a_shard_that_is_down_is_named_and_blocks_changes(shop, monkeypatch):
     assert reread(shop, own)["user"] == "ada"
 
 
+def test_the_export_for_staff_has_the_orders_on_both_shards(shop):
+    orders = shop.kept("s2"), shop.buy()
+    shop.buy_as_guest("s2")
+
+    exported = shop.staff("export_account", user="ada")["orders"]
+
+    assert {each["id"] for each in exported} == {each["id"] for each in orders}
+
+
 def test_a_lost_shard_is_skipped(shop, monkeypatch):
     shop.kept("s2")
     take_down(monkeypatch, "s2", reason="account_lost")

@@ -95,6 +95,7 @@ BODIES: dict[str, Any] = {
     "correct_order": {"vat_id": "DE123456789"},
     "swap_items": {"swaps": [{"item": "A", "quantity": 1, "to": "B"}]},
     "note_order": {"internal_note": "Call first."},
+    "keep_order": {"access_key": "a"},
     "export_account": {"user": "ann"},
     "export_guest": {"email": "ann@example.com"},
     "erase_guest": {"email": "ann@example.com"},

@@ -205,6 +205,10 @@ def buy_as_guest(call: Client, shop: Bookshop) -> None:
     call("erase_guest", email=EMAIL)
     call("erase_order", id=order["id"])
 
+    other = shop.buy(call("create_guest")["session"])
+    call("keep_order", shop.ada, id=other["id"], access_key=other["access_key"])
+    call("cancel_order", id=other["id"])
+
 
 def fulfil_order(call: Client, shop: Bookshop) -> None:
     call("set_next_order_number", number=1000)
