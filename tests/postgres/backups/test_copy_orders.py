@@ -113,3 +113,21 @@ def test_swaps_and_exchanges_survive_a_round_trip(shop: CopiedShop) -> None:
     stock = dict(shop.sql("SELECT item, stock FROM it.items"))
     assert (stock["M"], stock["L"]) == (20 - 5, 20 - 4)
     shop.copy_back()
+
+
+def test_unfinished_step_survives_a_round_trip(shop: CopiedShop) -> None:
+    for group in shop.files.groups.values():
+        group.append(b'{"upgrade":%d}' % versions.NEWEST)
+    trade = Trade({name: group.propose for name, group in shop.files.groups.items()})
+    trade.open_shop()
+    trade.leave_step(trade.pay(trade.buy({"B": 1})), "packed")
+    shop.files.close()
+    shop.copy()
+    [step] = shop.sql("SELECT * FROM s1.order_steps")
+
+    shop.copy_back()
+
+    shop.source = shop.target
+    shop.sql("DROP SCHEMA lb, s1, s2, it CASCADE")
+    shop.copy()
+    assert shop.sql("SELECT * FROM s1.order_steps") == [step]

@@ -100,3 +100,44 @@ class AdditionTests(DatabaseTestCase):
         self.assertEqual(await stock(), sold)
         await staff("cancel_order", order=order, returned=True)
         self.assertEqual(await stock(), before - 1)
+
+    async def test_opposite_corrections_leave_the_orders_equal(self):
+        await self.open()
+        order = await self.paid()
+        family = [order, *[(await add_to(self.shop, order))["id"] for _ in range(2)]]
+
+        for turn in range(10):
+            outcomes = await concurrently(
+                outcome(
+                    process.staff("correct_order", order=each, vat_id=f"DE{turn}{n}")
+                )
+                for n, (process, each) in enumerate(
+                    zip(self.processes * 2, family, strict=False)
+                )
+            )
+
+            self.assertIn("ok", outcomes)
+            self.assertLessEqual(set(outcomes), {"ok", "unavailable"})
+            [vat_id] = {(await self.get(each))["vat_id"] for each in family}
+            self.assertEqual(vat_id[:3], f"DE{turn}")
+
+    async def test_correction_races_with_shipping(self):
+        """The address at the moment of shipping is the one that the addition keeps."""
+        await self.open()
+        for _ in range(10):
+            first = await self.shop.staff(
+                "create_order", lines=[{"item": "A", "quantity": 1}], address=ADDRESS
+            )
+            addition = (await self.shop.pay(await add_to(self.shop, first["id"])))["id"]
+            moved = ADDRESS | {"line1": "Ringstr. 9"}
+
+            _, shipped = await concurrently(
+                [
+                    self.shop.staff("correct_order", order=first["id"], address=moved),
+                    self.other.staff("ship_order", order=addition),
+                ]
+            )
+
+            after = await self.get(addition)
+            self.assertEqual(after["address"], shipped["address"])
+            self.assertEqual(after["delivery"], "shipped")
