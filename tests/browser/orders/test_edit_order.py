@@ -479,15 +479,72 @@ def test_a_copy_keeps_the_payment_method(visit, shop, method):
     expect(page.get_by_label("Payment method")).to_have_value(method)
 
 
-def test_the_cancel_dialog_warns_of_an_addition_that_stays(visit, shop):
+def test_the_cancel_dialog_also_cancels_the_ticked_additions(visit, shop):
     order = place(shop)
-    cancelled, addition = add_to(shop, order), add_to(shop, order)
-    shop.operator.call("cancel_order", {"order": cancelled["id"]})
+    ticked, unticked, shipped = additions = [add_to(shop, order) for _ in range(3)]
     page = visit(order)
     click_action(page, "Cancel order")
+    modal = dialog(page, "Cancel order")
+    box = modal.get_by_label(f"Also cancel the addition, order {ticked['number']}")
+    expect(box).to_be_checked()
+    modal.get_by_label(f"the addition, order {unticked['number']}").uncheck()
+    check_accessibility(page)
+    shop.operator.call("mark_order", {"order": shipped["id"], "delivery": "shipped"})
 
-    warnings = dialog(page, "Cancel order").get_by_text("Items were added in")
-    expect(warnings).to_have_text([f"Items were added in order {addition['number']}"])
+    modal.get_by_role("button", name="Cancel order").click()
+
+    report = dialog(page, "Not every addition was cancelled")
+    expect(report.get_by_role("link")).to_have_text([f"Order {shipped['number']}"])
+    statuses = [fetch_order(shop, each)["status"] for each in (order, *additions)]
+    assert statuses == ["cancelled", "cancelled", "placed", "placed"]
+
+
+def test_the_replacement_of_an_unpaid_order_adopts_its_addition(visit, shop):
+    order = place(shop, is_paid=False)
+    addition = add_to(shop, order, is_paid=False)
+    page = visit(order)
+    wish(page, "Remove an item, or change the total")
+    modal = dialog(page, "Cancel order")
+    expect(modal.get_by_label("Also cancel the addition")).not_to_be_checked()
+
+    modal.get_by_role("button", name="Cancel order").click()
+    page.get_by_role("button", name="Create order · ").click()
+
+    page.get_by_role("link", name=f"order {addition['number']}").first.click()
+    expect(page.get_by_text("Added to the order that replaces")).to_be_visible()
+    successor = fetch_order(shop, order)["copies"][-1]
+    expect(page.get_by_text("Addition to")).to_contain_text(
+        f"order {successor['number']}"
+    )
+
+
+def test_the_customers_page_shows_the_additions(browsers, shop, smtp):
+    order = place(shop)
+    ids = {"copied_from": order["id"], "ships_with": order["id"]}
+    own = place(
+        shop,
+        line("SHIRT-L", 2),
+        is_paid=False,
+        contact=order["contact"],
+        shipping_price=0,
+        **ids,
+    )
+    other = place(shop, line("SHIRT-XL"), **ids)
+    mail = mail_with(smtp, order["contact"]["email"], f"{order['id']}?key=")
+    page = browsers.page()
+    page.set_viewport_size({"width": PHONE, "height": 800})
+
+    page.goto(re.search(r"/#/orders/[\w-]+\?key=[\w-]+", mail)[0])
+
+    rows = page.get_by_role("region", name="Added to this order").get_by_role(
+        "listitem"
+    )
+    expect(rows.first).to_contain_text(re.compile("2 \u00d7 .*L.*€40.00 to pay"))
+    expect(rows.last).to_have_text(f"Order {other['number']}")
+    check_accessibility(page)
+    rows.get_by_role("link", name="View order").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text(f"Order {own['number']}")
+    expect(rows).to_have_count(0)
 
 
 def test_the_refund_of_a_partly_exchanged_line_promises_no_next_step(visit, shop):
@@ -503,12 +560,10 @@ def test_the_refund_of_a_partly_exchanged_line_promises_no_next_step(visit, shop
 
 def test_the_refund_dialog_names_other_money(visit, shop):
     order = place(shop)
-    addition = add_to(shop, order)
     shop.operator.call("refund_order", {"order": order["id"], "amount": 300})
 
     refund = open_refund_dialog(visit(order), order)
     expect(refund).to_contain_text("extra amount of €3.00")
-    expect(refund).to_contain_text(f"added in order {addition['number']}")
 
 
 # --- Additions ---------------------------------------------------------------------

@@ -64,7 +64,7 @@ def test_original_keeps_its_money_and_history(shop, original):
 
     assert [each["total"] for each in shop.documents(addition)] == [1990]
     assert shop.documents(original) == invoices
-    links = {"copies": None, "shipping_holds": None}
+    links = dict.fromkeys(("copies", "additions", "shipping_holds"))
     assert reread(shop, original) | links == before | links
 
 

@@ -167,6 +167,7 @@ export function timeLeftText(seconds) {
 }
 
 /** Return whether the customer has yet to pay for an order on delivery or pickup. */
-export function isDueOnDelivery({ status, total, payment, payment_method: method }) {
+export function isDueOnDelivery(/** @type {Api.Order} */ order) {
+  const { status, total, payment, payment_method: method } = order;
   return status === "placed" && total > 0 && method?.id === "on_delivery" && !payment;
 }
