@@ -35,8 +35,8 @@ DETAILS: Final = {
     "contact": {"email": EMAIL, "note": "Ring at Quill"},
 }
 
-INVOICES: Final = {"get_document"}
-"""The routes that still name her. The PDF files do too, but are compressed."""
+INVOICES: Final = {"get_document", "export_order"}
+"""The routes with her invoices. The PDF files do too, but are compressed."""
 
 
 def fill(cluster: ProcessCluster, staff: RetryingClient) -> list[str]:
@@ -119,7 +119,7 @@ class Search:
         return {
             route
             for route, method, path, body in self._list_requests()
-            if NAME in self._request(method, path, body).lower()
+            if NAME in self.request(method, path, body).lower()
         }
 
     def _list_requests(self) -> Iterator[tuple[str, str, str, Any]]:
@@ -157,7 +157,7 @@ class Search:
         for chosen in product(*(values.get(name, ["1"]) for name in names)):
             yield path.format_map(dict(zip(names, map(quote, chosen), strict=True)))
 
-    def _request(self, method: str, path: str, body: Any) -> str:
+    def request(self, method: str, path: str, body: Any = None) -> str:
         headers = {"Content-Type": "application/json", "X-Forwarded-Proto": "https"}
         if path.startswith("/api/"):
             headers["Authorization"] = f"Bearer {self._session}"
@@ -195,9 +195,9 @@ def test_only_invoices_name_an_erased_customer(
             staff.call("erase_guest", {"email": EMAIL})
             staff.call("delete_account", {"user": USER})
 
-            def has_no_review() -> bool:
-                return NAME not in str(staff.call("find_product_reviews")).lower()
-
-            eventually(has_no_review, "the review is erased")
-            assert search.run() == INVOICES, before
+            eventually(
+                lambda: NAME not in search.request("GET", "/items/mug").lower(),
+                "the review has left the product's page",
+            )
+            assert search.run() == INVOICES
             assert staff.call("find_orders", {"text": "From E. Quill"})["orders"] == []

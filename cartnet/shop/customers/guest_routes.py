@@ -40,16 +40,22 @@ class GuestRoutes:
         routes.add(calls.ERASE_ORDER, self._erase_order)
         routes.add(calls.GET_ORDER_UNSUBSCRIBE, self._get_unsubscribe)
 
-    async def _export(self, context: RequestContext) -> GuestData:
+    async def _export(
+        self, context: RequestContext[calls.ExportGuestArgs]
+    ) -> GuestData:
         await self._routes.require_right(context)
         return await GuestExport(self._routes, context).read_page()
 
-    async def _export_account(self, context: RequestContext) -> AccountData:
+    async def _export_account(
+        self, context: RequestContext[calls.ExportAccountArgs]
+    ) -> AccountData:
         if "orders" not in (await self._routes.require_right(context)).rights:
             FORBIDDEN.raise_()
         return await AccountExport(self._routes, context).read_page()
 
-    async def _export_order(self, context: RequestContext) -> GuestData:
+    async def _export_order(
+        self, context: RequestContext[calls.ExportOrderArgs]
+    ) -> GuestData:
         await self._routes.require_right(context)
         return await OrderExport(self._routes, context).read_page()
 

@@ -66,6 +66,19 @@ class Clerk(WorkloadClient):
                 await self._random_operation(order)
             if self.random.random() < 0.7:
                 await self._enter_order()
+            elif self.random.random() < 0.3:
+                await self._export_account("user0")
+
+    async def _export_account(self, user: str) -> None:
+        exported = await self.call(NAME, "export_account", {"user": user})
+        if exported.outcome == "ok":
+            orders = exported.response["orders"]
+            self.tally.require(
+                "O5 an account's export has no private link, and no order twice",
+                len({each["id"] for each in orders if "access_key" not in each})
+                == len(orders),
+                exported,
+            )
 
     async def _enter_order(self) -> None:
         """Enter an order, mostly at its quoted total, and sometimes erase its buyer."""

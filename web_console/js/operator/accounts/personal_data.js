@@ -65,7 +65,7 @@ async function findPerson(/** @type {string} */ email) {
     findBuyers({ text: email }),
     findNewestOrders({ buyer: email }, Infinity),
   ]);
-  const buyers = orders.map(({ user }) => user);
+  const buyers = orders.flatMap(({ user }) => user ?? []);
   const holders = accountsWith(found.accounts, email);
   const users = new Set([...buyers.filter((user) => !isGuest(user)), ...holders]);
   const accounts = [...users].map((user) => {
