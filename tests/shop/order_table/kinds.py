@@ -87,13 +87,12 @@ def swapped_for_sofas(shop):
 
 
 def exchange(shop):
-    """Exchange one of two shipped mugs for a bowl, and restock it as the page does."""
+    """Exchange one of two shipped mugs for a bowl."""
     original = plain(shop)
     shop.make_shipped(original)
     mug, bowl = ([{"item": item, "quantity": 1}] for item in ("mug", "bowl"))
     quote = shop.staff("quote_exchange", order=original, returned=mug, lines=bowl)
     free = shop.enter(quote["arguments"])
-    shop.staff("change_items", items=[{"ids": ["mug"], "quantity_change": 1}])
     return original, free
 
 

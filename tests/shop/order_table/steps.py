@@ -42,11 +42,6 @@ def first_line(shop, order):
     return shop.get(order)["lines"][0]
 
 
-def is_exchanged(shop, order):
-    """Return whether a unit is back in stock already, and must not be restocked."""
-    return any("returned" in each for each in shop.get(order).get("copies", ()))
-
-
 @step("paying", ways=WAYS)
 def pay(shop, order):
     """A late transfer names the order that was replaced, and not its successor."""
@@ -95,21 +90,14 @@ def refund(shop, order):
     unit = [{"item": line["item"], "quantity": 1}]
     for units_left in reversed(range(line["quantity"])):
         shipping = has_shipping and not units_left
-        restock = not (units_left and is_exchanged(shop, order))
-        args = {"lines": unit, "shipping": shipping, "restock": restock}
-        shop.staff("refund_order", order=order, **args)
+        shop.staff("refund_order", order=order, lines=unit, shipping=shipping)
         shop.run(3)
 
 
 @step("returning", TableShop.make_shipped, WAYS)
 @step("cancelling", TableShop.make_payable, WAYS)
 def cancel(shop, order):
-    shop.staff(
-        "cancel_order",
-        order=order,
-        restock=not is_exchanged(shop, order),
-        returned=True,
-    )
+    shop.staff("cancel_order", order=order, returned=True)
 
 
 @step("exchanging", TableShop.make_shipped)
