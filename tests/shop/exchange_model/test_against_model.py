@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from twisted.internet.defer import Deferred
 
-from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy, tables_of
 from tests.shop.exchange_model.walk import SITUATIONS, Walk
 from tests.shop.log_fixture import MachineFixture
 from tests.shop.market import Market
@@ -44,7 +44,9 @@ def back_up(shop, name):
     group = shop.groups[name]
     [member] = group.members.values()
     replica = MachineFixture(group.kind)
-    member.cursor.connection.backup(replica.cursor.connection)
+    source, copy = (GroupCopy(group.group, it.cursor, 0) for it in (member, replica))
+    for table in tables_of(group.group):
+        copy.write(table, source.read(table))
     return replica, len(group.entries)
 
 
@@ -67,6 +69,7 @@ def test_short_walk(shop):
     run(shop, walk.take(100))
 
     assert walk.model.seen["exchange_cancelled"]
+    assert_restores(shop, walk.model)
 
 
 @pytest.mark.full
