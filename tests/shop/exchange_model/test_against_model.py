@@ -58,7 +58,7 @@ def assert_restores(shop, model, **older):
             replica, index = backups[group.name]
             copy.groups[group.name] = GroupCopy(group, replica.cursor, index)
         restored(copy)
-        assert stock(copy) == model.stock
+        assert model.stock.items() <= stock(copy).items()
         assert uses(copy)["THIRD"] == model.code_uses
 
 

@@ -61,6 +61,8 @@ class Walk:
             if (order := await step()) is not None:
                 await self._compare(order)
                 steps -= 1
+        for order in self.model.orders:
+            await self._compare_order(order)
 
     # --- Steps. Each returns the order that it concerns, or None if it is impossible.
 
@@ -182,15 +184,14 @@ class Walk:
         await self._staff("refund_order", order=self._ids[order], lines=lines, **args)
 
     async def _compare(self, touched):
-        """Compare the stock, the uses of the code, and all orders of one purchase."""
+        """Compare the stock, the uses of the code, and an order with its original."""
         items = (await self._staff("get_items", ids=[*STOCK]))["items"]
         stock = {each["id"]: each["stock"] for each in items}
         assert stock == dict(self.model.stock), (stock, self.model.stock)
         (code,) = (await self._staff("list_discounts"))["discounts"]
         assert code["used"] == self.model.code_uses, code
-        for order in self.model.orders:
-            if _first(order) is _first(touched):
-                await self._compare_order(order)
+        for order in filter(None, (touched, touched.original)):
+            await self._compare_order(order)
 
     async def _compare_order(self, order):
         shown = await self._staff("get_order", order=self._ids[order])
@@ -212,10 +213,6 @@ class Walk:
 
 def _is_charged(order):
     return order.is_paid or not order.total
-
-
-def _first(order):
-    return order if order.original is None else _first(order.original)
 
 
 def _listed(units):
