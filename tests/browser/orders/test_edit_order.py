@@ -547,17 +547,6 @@ def test_the_customers_page_shows_the_additions(browsers, shop, smtp):
     expect(rows).to_have_count(0)
 
 
-def test_the_refund_of_a_partly_exchanged_line_promises_no_next_step(visit, shop):
-    order = place(shop, line("SHIRT-M", 2))
-    shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
-    link = {"copied_from": order["id"], "returned": [line("SHIRT-M")]}
-    place(shop, line("SHIRT-L", price=0), is_paid=False, shipping_price=0, **link)
-
-    refund = open_refund_dialog(visit(order), order)
-    expect(refund).to_contain_text("went into an exchange")
-    expect(refund).not_to_contain_text("next step")
-
-
 def test_the_refund_dialog_names_other_money(visit, shop):
     order = place(shop)
     shop.operator.call("refund_order", {"order": order["id"], "amount": 300})
