@@ -131,10 +131,16 @@ class OrderFeedReader(WorkloadClient):
         # An order from an older release lacks "documents" until it is added to the
         # books. The field then appears as an empty list.
         order.setdefault("documents", [])
+        # An order can pass to another user, who is then named in its history too.
+        user = order.pop("user", None)
+        order["changes"] = [
+            each | {"by": "customer"} if each.get("by") == user else each
+            for each in order.get("changes", ())
+        ]
         known = self.events.setdefault(offset, order)
         self.tally.require(
             "F1 an order event is the same whenever it is read",
-            known == order or order.get("user") == ERASED_USER,
+            known == order or user == ERASED_USER,
             event,
             ", but earlier it was ",
             known,

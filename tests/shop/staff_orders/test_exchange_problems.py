@@ -166,6 +166,7 @@ def test_exchange_that_charges_shipping_is_listed(shop):
 
 
 def test_erasure_waits_until_the_exchange_is_settled(shop):
+    shop.ada = shop.ask("create_guest")["session"]  # The exchange is then a guest's.
     original = sell(shop)
     free = cancel(shop, exchange(shop, original))
 

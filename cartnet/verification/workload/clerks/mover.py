@@ -29,8 +29,9 @@ class Mover(Clerk):
         self._guests[guest["user"]] = guest["session"]
 
         async def send(call: str, **args: object) -> Any:
+            key = self.new_key() if call in ("add_to_cart", "checkout") else None
             done = await self.call(
-                guest["user"], call, args, key=self.new_key(), session=guest["session"]
+                guest["user"], call, args, key=key, session=guest["session"]
             )
             return done.response
 

@@ -1,0 +1,20 @@
+"""Orders pass to accounts, on their own shard and on another, while leaders crash."""
+
+from __future__ import annotations
+
+from tests.simulator.assertions import assert_reached
+from tests.simulator.profiles import BUSY_SHOP
+
+
+def test_keeper_amid_faults() -> None:
+    assert_reached(
+        "a staff order went to an account",
+        "an order was kept on another shard",
+        "crash leader",
+        minutes=0.2,
+        sizes={"lb": 1, "s1": 3, "s2": 3, "it": 1},
+        faults=("crash leader", "reset"),
+        pause_seconds=2.0,
+        books=True,
+        **{**BUSY_SHOP, "users": 1},
+    )
