@@ -106,7 +106,7 @@ def test_an_exchange_at_the_counter(shop, tmp_path):
 
     assert dropped_since(shop, kept) == [
         "order 2, EUR 0.00",
-        "exchange of 1 x mug from order 1, by order 2",
+        "exchange of 1 x mug from order 1, by order 2, restocked",
         "shipment of order 2, handed over",
     ]
 
@@ -175,7 +175,7 @@ def test_stripes_refunds_and_disputes(tmp_path):
 
         (dispute,) = shop.account.disputes_of(disputed)
         assert dropped_since(shop, kept) == [
-            "cancellation of order 1, EUR 10.00 done",
+            "cancellation of order 1, 1 x A restocked, EUR 10.00 done",
             f'dispute of order 2, note "{dispute["id"]}"',
             f'lost dispute of order 2, note "{dispute["id"]}"',
         ]
