@@ -82,6 +82,8 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     :ivar notify: If false, the buyer gets no email about the order's creation.
     :ivar copied_from: The original order, which then lists this one in its ``copies``.
         A plain copy is not listed if the original's shard did not respond.
+        An addition, an exchange, a successor, and a plain copy with the same email
+        address and shard belong to the original's owner.
     :ivar discount_percent: A percentage off all lines. It excludes a line's
         ``discount``, and both exclude ``discount_code``.
     :ivar replaces: Replaces the cancelled order ``copied_from``, and takes over its
@@ -109,6 +111,7 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         original's method. Without a method, the one that the order gets is judged.
         ``quote_order`` does not check this.
     :ivar user: The account that gets the order, which needs the right ``customers``.
+        Otherwise the order belongs to a new guest, but see ``copied_from``.
         If that account's shard is down, the call is ``unavailable`` with the reason
         ``account_unavailable``. The argument excludes ``replaces``, ``returned`` and
         ``ships_with``, because those orders belong to their original's owner.
@@ -191,9 +194,7 @@ CREATE_ORDER: Final = Call(
     "staff",
     "Enter an order for a buyer. It needs an idempotency key. For 24 hours, your"
     " retry returns the same outcome, or `conflict` if the arguments differ or the"
-    " order's shard was declared lost. Without `user`, the order belongs to a new"
-    " guest. But an addition, an exchange, a successor, or a copy with its original's"
-    " email address and shard, belongs to the original's owner."
+    " order's shard was declared lost."
     " The setting `guests` and the limits on unpaid orders do"
     " not apply. An unpaid order gets a day to be paid. A line's `price`, a discount"
     " without a code, `shipping_price` and `paid`"
