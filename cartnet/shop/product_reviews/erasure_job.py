@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 PASS_SECONDS: Final = 3_000.0
 """The longest pause between two passes."""
 
-CHECK_SECONDS: Final = 20.0
+CHECK_SECONDS: Final = 10.0
 """The interval at which the job asks a shard whether it has erased anything."""
 
 _ORDERS_PER_CALL: Final = 256

@@ -49,9 +49,10 @@ PAGE_LEASE_WAIT_SECONDS_MAX: Final = 0.5
 PAGE_LEASE_RETRY_SECONDS: Final = 1.0
 """The pause after a web server has failed to get a lease for its cached pages."""
 
-CACHED_PAGE_SECONDS_MAX: Final = 60.0
+CACHED_PAGE_SECONDS_MAX: Final = 45.0
 """A cached page is checked against the catalogue after this long, even without a
-change. This refreshes the results that pages fall back on during an outage.
+change. This refreshes the results that pages fall back on during an outage. It also
+shows changes to reviews, so an erased customer's review is gone within a minute.
 """
 
 SHARED_RESPONSES_BYTES_MAX: Final = 4 * 1024 * 1024
