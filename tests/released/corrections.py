@@ -84,6 +84,13 @@ INTENDED: Final[Sequence[Difference]] = [
             "A trial order that you ship gets a real invoice number.",
         )
     ),
+    # This cancellation refunds only an exchanged unit, which no refund restocks.
+    Difference(
+        request='*"args": {"order": "{second}"}}',
+        at="ok.refunds.1.restock",
+        released="True",
+        today="False",
+    ),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
 

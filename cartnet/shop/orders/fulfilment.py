@@ -342,8 +342,10 @@ def cancel(
         restock = False  # The refund restocks the lines instead.
     # Restocking a whole order leaves out only what its exchanges have restocked.
     elif counts and plan and not (restock and counts.has_restocked_all):
+        # Store even an empty plan, or a restore would restock the whole order.
+        plan = plan if restock else replace(plan, sold=())
+        order = replace(order, return_plan=plan.encode())
         restock = plan.needs_inventory(restock=restock)
-        order = replace(order, return_plan=plan.encode()) if restock else order
     _cancel(tables, now, order, user, command.reason, restock=restock)
     return orders.response_or_saga(tables, orders.reload(tables, order))
 

@@ -228,8 +228,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
         original, or through ``keep_order``. A corrected email address can undo that.
     :ivar added_to: The log index of the first order, if a replacement has made this one
         an addition to it. Any other addition's first order is ``copied_from``.
-    :ivar return_plan: The ``ReturnPlan`` of its cancellation as JSON, if that restocks
-        only some units and has no refund to do so.
+    :ivar return_plan: The ``ReturnPlan`` of its cancellation as JSON, with the units
+        to restock. It is null if a refund or a whole restock does that.
     """
 
     log_index: int

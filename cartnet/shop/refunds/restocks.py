@@ -106,7 +106,9 @@ def list_partial(tables: Tables) -> Iterator[tuple[RestockBegun, bool]]:
     if group.version(tables) >= versions.V15:
         condition = "return_plan IS NOT NULL ORDER BY log_index"
         for order in tables.select(OrderRow, condition):
-            yield of_cancellation(order), not tables.get(HoldRow, order.log_index)
+            begun = of_cancellation(order)
+            if begun.lines or begun.returns_code:
+                yield begun, not tables.get(HoldRow, order.log_index)
 
 
 def finish(tables: Tables, order: OrderRow, refund: int | None) -> None:
