@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, override
 
-from cartnet.base.timeouts import gather
+from cartnet.base.timeouts import gather_pair
 from cartnet.verification.workload.choices import ADDRESSES
 from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.operator import NAME
@@ -32,11 +32,9 @@ class Keeper(Clerk):
             return
         link = {"order": order["id"], "access_key": order["access_key"]}
         added = {"copied_from": order["id"], "ships_with": order["id"]}
-        kept, _ = await gather(
-            [
-                self._send(self.name, "keep_order", link),
-                self._enter({"contact": contact, **added}),
-            ]
+        kept, _ = await gather_pair(
+            self._call_as(self.name, "keep_order", link),
+            self._enter({"contact": contact, **added}),
         )
         if kept is None:
             return
@@ -65,14 +63,14 @@ class Keeper(Clerk):
         user, item = guest["user"], self.random.choice(self.scope.items[:3])
         self._sessions[user] = guest["session"]
         line = {"item": item, "quantity": 1}
-        await self._send(user, "add_to_cart", line, self.new_key())
+        await self._call_as(user, "add_to_cart", line, self.new_key())
         checkout = {
             "address": {"name": "A", "line1": "1 Main St", **ADDRESSES[0]},
             "contact": contact,
             "shipping_method": "pickup",
             "payment_method": "bank_transfer",
         }
-        return await self._send(user, "checkout", checkout, self.new_key())
+        return await self._call_as(user, "checkout", checkout, self.new_key())
 
     async def _enter(self, more: dict[str, Any]) -> None:
         args = self._draw_order() | more
@@ -83,7 +81,7 @@ class Keeper(Clerk):
 
     async def _check_listed(self, kept: dict[str, Any]) -> None:
         """Check that the account lists an order, unless staff have taken it away."""
-        page = await self._send(self.name, "list_orders", {"limit": 1000})
+        page = await self._call_as(self.name, "list_orders", {"limit": 1000})
         now = (await self.call(NAME, "get_order", {"order": kept["id"]})).response
         if not (page and now) or "missing_shards" in page or page["next"]:
             return
@@ -96,7 +94,7 @@ class Keeper(Clerk):
         is_elsewhere = kept["user"] != self.name
         self.tally.reached["an order was kept on another shard"] += is_elsewhere
 
-    async def _send(
+    async def _call_as(
         self, user: str, call: str, args: dict[str, Any], key: str | None = None
     ) -> Any:
         session = self._sessions[user]
