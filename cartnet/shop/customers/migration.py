@@ -38,6 +38,11 @@ from cartnet.shop.sessions.users import GUEST_PREFIX
 _ORDERS_PER_READ: Final = 2_000
 _STEPS_AT_ONCE_MAX: Final = 32
 
+_PLACED_BY_BUYER: Final = (
+    "buyer_email = ? AND contact IS NOT NULL AND staff_entry IS NULL LIMIT 1"
+)
+"""The SQL condition for an order that shows that an address's buyer is not erased."""
+
 
 @stored("order_migration", "id")
 class MigrationRow(msgspec.Struct, frozen=True, gc=False):
@@ -210,6 +215,8 @@ def _may_be_for_another(tables: Tables, copy: OrderRow) -> bool:
             return True
         if invoiced := _invoiced_emails(tables, ancestors):
             return email not in invoiced
+        if tables.select(OrderRow, _PLACED_BY_BUYER, email):
+            return True
     return any(event.what == "corrected" for event in events.history(tables, copy))
 
 

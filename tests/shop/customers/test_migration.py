@@ -8,9 +8,9 @@ from cartnet.base import versions
 from cartnet.shop.customers import migration
 from cartnet.shop.customers.migration_job import PAUSE_SECONDS, OrderMigrationJob
 from cartnet.shop.orders.tables import OrderRow
-from tests.shop.books.bookshop import Bookshop
+from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.customers.copied_orders import CopiedOrders
-from tests.shop.staff_orders.entries import begin_cash_sale
+from tests.shop.staff_orders.entries import MUG, begin_cash_sale, enter, reread
 
 pytestmark = pytest.mark.full
 
@@ -105,3 +105,24 @@ def test_new_shop_has_nothing_to_migrate(request):
     shop.buy()
 
     assert shop.groups["s1"].query(migration.plan_batch) == []
+
+
+@pytest.mark.parametrize(("email", "is_erased"), [("ada", True), ("bob", False)])
+def test_successor_for_another_buyer_is_left_alone(shop, email, is_erased):
+    """The original was never paid, so no invoice tells whose it was."""
+    first = shop.buy()
+    shop.ask("add_to_cart", bob := shop.log_in("s1", "bob"), **MUG)
+    shop.ask("checkout", bob, address=ADDRESS, contact={"email": "bob@example.com"})
+    shop.staff("cancel_order", order=first["id"])
+    buyer = {"address": ADDRESS, "contact": {"email": f"{email}@example.com"}}
+    link = {"copied_from": first["id"], "replaces": True}
+    successor = shop.pay(enter(shop, {"lines": [MUG], **buyer, **link}))
+    shop.staff("mark_order", order=successor["id"], delivery="shipped")
+    shop.ask("delete_account", shop.ada, password="correct horse")
+    shop.staff("find_buyers")  # This indexes the orders.
+
+    upgrade(shop)
+    for command in shop.groups["s1"].query(migration.plan_batch):
+        propose(shop, "s1", command)
+
+    assert ("contact" not in reread(shop, successor)) == is_erased
