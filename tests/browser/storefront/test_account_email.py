@@ -165,6 +165,7 @@ def test_a_withdrawal_replaces_the_request_to_pay(browsers, shop):
 
     expect(page.locator("#withdrawn")).to_contain_text("Please do not pay")
     expect(page.locator("#to-pay")).to_have_count(0)
+    expect(page.locator(".receipt")).not_to_contain_text("Awaiting payment")
     expect(page.locator("#withdrawals")).to_contain_text("<b>Too big</b>")
     assert violations(page) == []
     expect_to_fit(page)

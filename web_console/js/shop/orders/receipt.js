@@ -13,8 +13,9 @@ import { isDueOnDelivery, statusBadge } from "./order_labels.js";
 /**
  * @param products the `picture` and the `name` of each line, which follow the inventory
  * @param dates the present pre-order date of each line that waits
+ * @param isWithdrawn whether the customer is asked not to pay, because of a withdrawal
  */
-export function receipt(order, settings, products, dates) {
+export function receipt(order, settings, products, dates, isWithdrawn) {
   const isDue = isDueOnDelivery(order);
   const total = formatMoney(order.total, order);
   return h(
@@ -44,7 +45,7 @@ export function receipt(order, settings, products, dates) {
       h(
         "div",
         { class: "row-s" },
-        statusBadge(order),
+        !isWithdrawn && statusBadge(order),
         order.status === "placed" &&
           h(
             "button",

@@ -169,7 +169,7 @@ export function orderView(shop) {
       relatedOrdersNotice(order),
       hasGoods && orderProgress(order),
       shipsTogetherNotice(shownDates, order.shipping_method?.pickup),
-      receipt(order, settings, products, shownDates),
+      receipt(order, settings, products, shownDates, isWithdrawn()),
       additionsCard(additions),
       reviews.element,
       withdrawals.card(),
@@ -181,6 +181,12 @@ export function orderView(shop) {
     );
   }
 
+  /** Return whether the order would ask for its payment, but for an open withdrawal. */
+  function isWithdrawn() {
+    const isUnderWay = order.clearing && !order.payment_action;
+    return order.status === "unpaid" && !isUnderWay && withdrawals.isOpen;
+  }
+
   /** Create the panel above the receipt, if the order's status needs one. */
   function statusPanel() {
     if (order.status === "unpaid") {
@@ -189,8 +195,7 @@ export function orderView(shop) {
         !settings.closed && changeButtonFor(order),
         actionButton(gettext("Cancel order"), "quiet", cancelOrder),
       ];
-      const isUnderWay = order.clearing && !order.payment_action;
-      if (withdrawals.isOpen && !isUnderWay) return withdrawnPanel(ownerButtons);
+      if (isWithdrawn()) return withdrawnPanel(ownerButtons);
       return paymentPanel(order, { settings, cardPayment, timeLeft, ownerButtons });
     }
     if (order.status === "cancelled")
