@@ -119,6 +119,8 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
     """Set an account's email address, or remove it if ``email`` is null.
 
     :ivar handled_shards: The account's other shards that have the new address already.
+    :ivar replaces: The address that the account must still have, or "" for none. If it
+        is null, the account may have any.
     """
 
     locks = (Lock.NAMED_ACCOUNT,)
@@ -126,6 +128,7 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
     username: str
     email: str | None
     handled_shards: Annotated[tuple[str, ...], Since(versions.V15)] = ()
+    replaces: Annotated[str | None, Since(versions.V15)] = None
 
 
 class EndSessions(Command, frozen=True, tag="end_sessions"):

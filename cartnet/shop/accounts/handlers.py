@@ -10,7 +10,7 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
-from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.group import time_at, writers_version
 from cartnet.shop.accounts import calls, email_lookup, shard_rules
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
@@ -26,7 +26,9 @@ from cartnet.shop.accounts.commands import (
 from cartnet.shop.accounts.common_passwords import common_password_error
 from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.other_shards import (
+    ALIAS_PREFIX,
     check_handled,
+    find_by_alias,
     unavailable_without_balancer,
 )
 from cartnet.shop.accounts.results import (
@@ -42,6 +44,7 @@ from cartnet.shop.accounts.usernames import skeleton
 from cartnet.shop.addresses.mail_addresses import is_address
 from cartnet.shop.api.identity import GET_ACCOUNT, WHOAMI, AccountArgs, OwnAccount
 from cartnet.shop.api.throttle import RateLimit
+from cartnet.shop.machines import old_rules
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
@@ -127,12 +130,15 @@ class CommonAccountHandlers:
             def user(_: Tables) -> str:
                 return str(username)
 
-        return await self._dispatcher.read_linearizable(
-            context,
-            lambda tables: (
-                accounts.find(tables, user(tables)) or accounts.UNKNOWN_ACCOUNT.raise_()
-            ),
-        )
+        def find(tables: Tables) -> AccountRow:
+            name = user(tables)
+            # An alias must not change its account, because balancers take it for a
+            # guest's name, and so skip the checks of the account's rights.
+            if context.call is GET_ACCOUNT and name.startswith(ALIAS_PREFIX):
+                return find_by_alias(tables, name) or accounts.UNKNOWN_ACCOUNT.raise_()
+            return accounts.find(tables, name) or accounts.UNKNOWN_ACCOUNT.raise_()
+
+        return await self._dispatcher.read_linearizable(context, find)
 
     async def _get(self, context: RequestContext[_AboutAccount]) -> OwnAccount:
         account, now = await self._find_account(context), self._dispatcher.store.now()
@@ -309,16 +315,34 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         # address requires the password.
         account, args = await self._account_to_change(context), context.args
         handled = args.handled_shards or ()
-        with unavailable_without_balancer(args.handled_shards):
-            if args.email:
-                if rejection := check_handled(account, handled):
-                    rejection.raise_()
-                await self._correct_orders(
-                    context, account.username, account.email, args.email, args.by
-                )
-            command = ChangeAccount(account.username, args.email, handled)
-            details = await self._dispatcher.propose(command, context.deadline)
-        return OwnAccount(**asdict(details))
+        while True:
+            try:
+                with unavailable_without_balancer(args.handled_shards):
+                    return await self._change_email(context, account, handled)
+            except ApiError as error:
+                if not shard_rules.EMAIL_CHANGED_MEANWHILE.caused(error):
+                    raise
+            # The other change may have overwritten this one's, on any shard.
+            account, handled = await self._find_account(context), ()
+
+    async def _change_email(
+        self,
+        context: RequestContext[calls.ChangeAccountArgs],
+        account: AccountRow,
+        handled: tuple[str, ...],
+    ) -> OwnAccount:
+        """Change the open orders, and then the account, if it still has its address."""
+        args, dispatcher = context.args, self._dispatcher
+        command = ChangeAccount(account.username, args.email, handled)
+        writers = await dispatcher.read_linearizable(context, writers_version)
+        if args.email and old_rules.ORDER_OWNERS.is_available(writers):
+            if rejection := check_handled(account, handled):
+                rejection.raise_()
+            await self._correct_orders(
+                context, account.username, account.email, args.email, args.by
+            )
+            command = replace(command, replaces=account.email or "")
+        return OwnAccount(**asdict(await dispatcher.propose(command, context.deadline)))
 
     async def _delete(self, context: RequestContext[calls.DeleteAccountArgs]) -> object:
         if context.args.by is None:

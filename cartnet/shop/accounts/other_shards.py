@@ -15,13 +15,16 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.machines import old_rules
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterator
 
-    from cartnet.shop.accounts.tables import AccountRow
+    from cartnet.replication.objects.tables import Tables
 
 ALIAS_PREFIX: Final = GUEST_PREFIX * 2
 """The prefix of every alias. No other guest's name begins with it."""
@@ -43,7 +46,15 @@ def names_of(account: AccountRow) -> tuple[str, ...]:
 
 def with_shard(account: AccountRow, shard: str) -> AccountRow:
     """Return an account's row with one more shard on record."""
-    return replace(account, other_shards=" ".join(sorted({*names_of(account), shard})))
+    names = " ".join(sorted({*names_of(account), shard}))
+    return replace(account, other_shards=names, alias=alias_of(account))
+
+
+def find_by_alias(tables: Tables, alias: str) -> AccountRow | None:
+    """Return the account that has an alias, if this is its own shard."""
+    if not old_rules.ORDER_OWNERS.is_available(group.version(tables)):
+        return None
+    return next(iter(tables.select(AccountRow, "alias = ?", alias)), None)
 
 
 def check_handled(

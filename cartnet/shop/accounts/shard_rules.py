@@ -60,6 +60,10 @@ INVALID_RESET_LINK: Final = CommandRejected(
     "This link has expired or has already been used. Please request a new one.",
 )
 
+EMAIL_CHANGED_MEANWHILE: Final = CommandRejected(
+    "unavailable", "This account's email address has just been changed. Try again."
+)
+
 
 def apply_account_command(
     tables: Tables, index: int, now: int, command: AccountCommand
@@ -140,6 +144,8 @@ def _change_email(
         return accounts.UNKNOWN_ACCOUNT
     if command.email and (rejection := check_handled(account, command.handled_shards)):
         return rejection
+    if command.replaces not in (None, account.email or ""):
+        return EMAIL_CHANGED_MEANWHILE
     if command.email != account.email:
         if old_rules.REVOKED_RESETS.is_available(group.version(tables)):
             _revoke_resets(tables, command.username)

@@ -26,6 +26,10 @@ class ShardAssignmentRow(msgspec.Struct, frozen=True, gc=False):
             "accounts_by_email ON accounts (LOWER(email)) WHERE email IS NOT NULL",
             Since(versions.V15),
         ),
+        (
+            "accounts_by_alias ON accounts (alias) WHERE alias IS NOT NULL",
+            Since(versions.V15),
+        ),
     ),
 )
 class AccountRow(msgspec.Struct, frozen=True, gc=False):
@@ -39,6 +43,7 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
         groups that may have sessions from before that column.
     :ivar other_shards: The names of the other shards that may have orders of the
         account, separated by spaces, or null.
+    :ivar alias: The name under which it owns those orders, or null.
     """
 
     username: str
@@ -49,6 +54,7 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
     common_password: Annotated[int, Since(versions.V15)] = 0
     is_checked: Annotated[int, Since(versions.V15)] = 0
     other_shards: Annotated[str | None, Since(versions.V15)] = None
+    alias: Annotated[str | None, Since(versions.V15)] = None
 
 
 @stored(

@@ -87,7 +87,7 @@ GET_ACCOUNT: Final = Call(
     "get_account",
     AccountArgs,
     "user",
-    "Get the caller's account, or another one",
+    "Get the caller's account, or another one by its username or its `alias`",
     OwnAccount,
     http="GET /account",
     errors=("not_found",),

@@ -59,7 +59,7 @@ class AccountExport(Export):
         return await self._search(FindOrders(user=self._user, before=self._before))
 
     @override
-    def _is_own_order(self, order: Order) -> bool:
+    async def _is_own_order(self, order: Order) -> bool:
         return order.user in (self._user, self._alias or self._user)
 
     @override
@@ -73,7 +73,7 @@ class AccountExport(Export):
             if error.code != "not_found":
                 raise
             return False  # A restore has lost the order.
-        return self._is_own_order(order)
+        return await self._is_own_order(order)
 
     async def _read_cart(self) -> tuple[CartLine, ...]:
         call, deadline = READ_ACCOUNT_CART(self._user), self._context.deadline

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Annotated, Final
 
 from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.accounts.results import AccountList, UsernameList
@@ -26,6 +27,15 @@ from cartnet.shop.unsubscribes.results import FoundUnsubscribe
 
 class GuestArgs(Arguments, frozen=True):
     email: Email
+
+
+class GuestOrdersArgs(GuestArgs, frozen=True, omit_defaults=True):
+    """Selects the orders that guests have placed with an address.
+
+    :ivar abandoned: The aliases whose orders count too, as their accounts are gone.
+    """
+
+    abandoned: Annotated[tuple[str, ...], Since(versions.V15)] = ()
 
 
 class ExportGuestArgs(GuestArgs, frozen=True):
@@ -157,7 +167,7 @@ GET_ORDER_UNSUBSCRIBE: Final = Call(
 
 LIST_OPEN_GUEST_ORDERS: Final = Call(
     "list_open_guest_orders",
-    GuestArgs,
+    GuestOrdersArgs,
     "replica",
     response=OpenOrders,
     is_read=True,
@@ -165,7 +175,11 @@ LIST_OPEN_GUEST_ORDERS: Final = Call(
 )
 
 ERASE_GUEST_ORDERS: Final = Call(
-    "erase_guest_orders", GuestArgs, "replica", response=ErasedOrders, group="shard"
+    "erase_guest_orders",
+    GuestOrdersArgs,
+    "replica",
+    response=ErasedOrders,
+    group="shard",
 )
 
 READ_ACCOUNT_CART: Final = Call(

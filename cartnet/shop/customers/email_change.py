@@ -43,8 +43,6 @@ async def correct_open_orders(
     now, after = dispatcher.store.now(), 0
 
     def find_next(tables: Tables, after: int) -> OrderRow | None:
-        if group.writers_version(tables) < ChangeOrderEmail.since:
-            return None
         time = group.time_at(tables, now)
         while page := open_orders(tables, time, "username", username, after):
             for order in page:

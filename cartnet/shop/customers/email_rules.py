@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.shop.orders import events
 from cartnet.shop.orders.contacts import digest
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
@@ -43,9 +44,13 @@ def change_email(
         return PENDING
     if busy := check_not_busy(tables, order):
         return busy
-    if order.counted_changes >= APP_CHANGES_MAX:
-        return None  # Staff need the remaining changes to ship and refund the order.
     own_changes = list_correctors(tables, order).count(order.username)
+    is_excessive = command.by is None and own_changes >= EMAIL_CHANGES_MAILED_MAX
+    # Staff need the order's last changes to ship and refund it.
+    if order.counted_changes >= (
+        APP_CHANGES_MAX if is_excessive else ORDER_CHANGES_MAX
+    ):
+        return None
     corrected = replace(
         order,
         contact=command.contact,
@@ -58,6 +63,6 @@ def change_email(
         corrected,
         "corrected",
         command.by or order.username,
-        unmailed=command.by is None and own_changes >= EMAIL_CHANGES_MAILED_MAX,
+        unmailed=is_excessive,
     )
     return None

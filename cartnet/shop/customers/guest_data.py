@@ -7,9 +7,10 @@ and not by account.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import deletion, released_names
 from cartnet.shop.customers.results import ErasedOrders
@@ -21,9 +22,12 @@ from cartnet.shop.sessions.users import is_guest
 
 if TYPE_CHECKING:
     from cartnet.base.contact import Contact
-    from cartnet.replication.objects.commands import CommandRejected
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.customers.commands import EraseGuestOrder
+
+HAS_ACCOUNT: Final = CommandRejected(
+    "conflict", "This order belongs to an account. Delete that to erase it."
+)
 
 
 def is_guest_with(user: str | None, contact: Contact | None, email: str) -> bool:

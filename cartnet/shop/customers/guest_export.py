@@ -22,6 +22,7 @@ from cartnet.base.timeouts import gather
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.sender import send
 from cartnet.shop.books.calls import GET_DOCUMENT, GetDocumentArgs
+from cartnet.shop.customers import aliases
 from cartnet.shop.customers.calls import ExportGuestArgs, ExportOrderArgs
 from cartnet.shop.customers.guest_data import is_guest_with, is_same_address
 from cartnet.shop.customers.results import CustomerData, GuestData
@@ -72,7 +73,7 @@ class Export(ABC):
         """Return the requested page of orders, with their documents and reviews."""
 
     @abstractmethod
-    def _is_own_order(self, order: Order) -> bool: ...
+    async def _is_own_order(self, order: Order) -> bool: ...
 
     @abstractmethod
     async def _is_own_withdrawal(self, withdrawal: Withdrawal) -> bool: ...
@@ -100,7 +101,7 @@ class Export(ABC):
         reviews: list[OwnProductReview] = []
         cursor, bytes_left = found.next or _ALL_WITHDRAWALS, ORDERS_PAGE_BYTES_MAX
         for order in found.orders:
-            if not self._is_own_order(order):
+            if not await self._is_own_order(order):
                 continue
             of_order = await self._read_documents(order)
             written = await self._read_reviews(order)
@@ -121,7 +122,7 @@ class Export(ABC):
     async def _continue_reviews(self, order_id: str, after: str | None) -> CustomerData:
         """Return a page that has nothing but reviews of one order."""
         order = await self._fetch(GET_ORDER, GetOrderArgs(order_id))
-        is_own, following = self._is_own_order(order), self._cursor_after(order)
+        is_own, following = await self._is_own_order(order), self._cursor_after(order)
         written = await self._read_reviews(order, after) if is_own else OrderReviews(())
         cursor = _reviews_cursor(order, written.next) if written.next else following
         return CustomerData((), cursor, product_reviews=written.reviews)
@@ -185,8 +186,11 @@ class GuestExport(Export):
         return await self._search(FindOrders(buyer=self._email, before=self._before))
 
     @override
-    def _is_own_order(self, order: Order) -> bool:
-        return is_guest_with(order.user, order.contact, self._email)
+    async def _is_own_order(self, order: Order) -> bool:
+        if not is_guest_with(order.user, order.contact, self._email):
+            return False
+        forwarder, deadline = self._routes.forwarder, self._context.deadline
+        return not await aliases.is_in_use(forwarder, order.user, deadline)
 
     @override
     async def _is_own_withdrawal(self, withdrawal: Withdrawal) -> bool:
@@ -221,7 +225,7 @@ class OrderExport(Export):
         return replace(page, product_reviews=written.reviews)
 
     @override
-    def _is_own_order(self, order: Order) -> bool:
+    async def _is_own_order(self, order: Order) -> bool:
         return order.id == self._order
 
     @override

@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.customers import calls, guest_data
 from cartnet.shop.customers.commands import EraseGuestOrder
@@ -14,6 +13,7 @@ from cartnet.shop.customers.results import ErasedOrders, OpenOrders
 from cartnet.shop.order_index.buyer_orders import find_buyer_orders
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.fulfilment import UNKNOWN
+from cartnet.shop.orders.owners import has_account
 from cartnet.shop.orders.rules import by_id
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
@@ -36,22 +36,33 @@ class GuestHandlers:
         dispatcher.serve(calls.ERASE_GUEST_ORDERS, self._erase)
         dispatcher.serve(calls.ERASE_ORDER, self._erase_order)
 
-    async def _find(self, context: RequestContext[calls.GuestArgs]) -> list[OrderRow]:
-        """Return the orders that guests have placed with an address, oldest first."""
-        found = await find_buyer_orders(self._dispatcher, context, context.args.email)
-        return [order for order in found if is_guest(order.username)]
+    async def _find(
+        self, context: RequestContext[calls.GuestOrdersArgs]
+    ) -> tuple[list[OrderRow], tuple[str, ...]]:
+        """Return an address's guest orders, and the aliases that have its others."""
+        args = context.args
+        found = await find_buyer_orders(self._dispatcher, context, args.email)
+        users = {order.username for order in found if is_guest(order.username)}
+        aliases = set(filter(has_account, users)).difference(args.abandoned)
+        guests = users - aliases
+        return [o for o in found if o.username in guests], tuple(sorted(aliases))
 
-    async def _list_open(self, context: RequestContext[calls.GuestArgs]) -> OpenOrders:
-        found, now = await self._find(context), self._dispatcher.store.now()
+    async def _list_open(
+        self, context: RequestContext[calls.GuestOrdersArgs]
+    ) -> OpenOrders:
+        found, aliases = await self._find(context)
+        now = self._dispatcher.store.now()
 
         def query(tables: Tables) -> OpenOrders:
             ids = guest_data.open_ids(tables, time_at(tables, now), found)
-            return OpenOrders(tuple(ids[:OPEN_ORDERS_LISTED_MAX]))
+            return OpenOrders(tuple(ids[:OPEN_ORDERS_LISTED_MAX]), aliases)
 
         return await self._dispatcher.read_linearizable(context, query)
 
-    async def _erase(self, context: RequestContext[calls.GuestArgs]) -> ErasedOrders:
-        found = await self._find(context)
+    async def _erase(
+        self, context: RequestContext[calls.GuestOrdersArgs]
+    ) -> ErasedOrders:
+        found, _ = await self._find(context)
         return ErasedOrders(sum([await self._anonymise(o, context) for o in found]))
 
     async def _erase_order(
@@ -63,8 +74,7 @@ class GuestHandlers:
             if order.username == GUEST_PREFIX:
                 return ErasedOrders(0)
             if not is_guest(order.username):
-                message = "This order belongs to an account. Delete that to erase it."
-                raise ApiError("conflict", message)
+                guest_data.HAS_ACCOUNT.raise_()
             if await self._anonymise(order, context):
                 return ErasedOrders(1)
         return UNKNOWN.raise_()

@@ -8,9 +8,10 @@ import msgspec
 
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.sender import send
-from cartnet.shop.customers import calls
+from cartnet.shop.customers import aliases, calls
 from cartnet.shop.customers.account_export import AccountExport
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
+from cartnet.shop.customers.guest_data import HAS_ACCOUNT
 from cartnet.shop.customers.guest_export import GuestExport, OrderExport
 from cartnet.shop.customers.results import AccountData, ErasedOrders, GuestData
 from cartnet.shop.orders.calls import GET_ORDER, GetOrderArgs
@@ -74,11 +75,22 @@ class GuestRoutes:
         await self._routes.require_right(context)
         email, deadline = context.args.email, context.deadline
         lists = await self._ask_all(calls.LIST_OPEN_GUEST_ORDERS(email), deadline)
+        abandoned = [
+            alias
+            for each in lists
+            for alias in each.aliases
+            if not await aliases.is_in_use(self._routes.forwarder, alias, deadline)
+        ]
+        args = calls.GuestOrdersArgs(email, tuple(abandoned))
+        if abandoned:
+            lists = await self._ask_all(
+                calls.LIST_OPEN_GUEST_ORDERS.bind(args), deadline
+            )
         if ids := [order for each in lists for order in each.orders]:
             has_open_orders("guest", ids[:OPEN_ORDERS_LISTED_MAX]).raise_()
         # The record goes first. If that fails, staff still find the guest to try again.
         await erase_unsubscribe(self._routes.forwarder, email, deadline)
-        counts = await self._ask_all(calls.ERASE_GUEST_ORDERS(email), deadline)
+        counts = await self._ask_all(calls.ERASE_GUEST_ORDERS.bind(args), deadline)
         return ErasedOrders(sum([each.erased for each in counts]))
 
     async def _erase_order(
@@ -87,6 +99,10 @@ class GuestRoutes:
         await self._routes.require_right(context)
         call, deadline = calls.ERASE_ORDER.bind(context.args), context.deadline
         shard = await self._ids.of_order(context.args.order, deadline)
+        read = GET_ORDER(order=context.args.order)
+        order = await send(shard.call, read, resend=True, deadline=deadline)
+        if await aliases.is_in_use(self._routes.forwarder, order.user, deadline):
+            HAS_ACCOUNT.raise_()
         return await send(shard.call, call, resend=True, deadline=deadline)
 
     async def _ask_all(self, call: BoundCall[T], deadline: float) -> list[T]:

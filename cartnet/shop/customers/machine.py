@@ -44,7 +44,7 @@ def _delete(
     account = accounts.find(tables, command.username)
     if unhandled := check_handled(account, command.handled_shards):
         # Open orders come first, so that a refused deletion erases nothing anywhere.
-        still_open = deletion.open_orders(tables, now, "username", command.username)
+        still_open = deletion.find_obstacles(tables, now, command.username)
         ids = [order.order_id for order in still_open]
         return deletion.has_open_orders("account", ids) if ids else unhandled
     deleted = deletion.delete(tables, now, command.username)

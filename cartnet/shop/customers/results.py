@@ -56,7 +56,11 @@ class ErasedOrders(msgspec.Struct, frozen=True):
     erased: int
 
 
-class OpenOrders(msgspec.Struct, frozen=True):
-    """The ids of some orders that prevent an erasure."""
+class OpenOrders(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The ids of some orders that prevent an erasure.
+
+    :ivar aliases: The aliases whose orders have the address, and were left out.
+    """
 
     orders: tuple[str, ...]
+    aliases: tuple[str, ...] = ()

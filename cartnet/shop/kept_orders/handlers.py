@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.customers.deletion import open_orders
+from cartnet.shop.customers.deletion import find_obstacles
 from cartnet.shop.customers.email_change import correct_open_orders
 from cartnet.shop.customers.results import OpenOrders
 from cartnet.shop.kept_orders import calls, rules
@@ -88,7 +88,7 @@ class KeptOrderHandlers:
 
         def query(tables: Tables) -> OpenOrders:
             time = group.time_at(tables, now)
-            found = open_orders(tables, time, "username", context.args.owner)
+            found = find_obstacles(tables, time, context.args.owner)
             return OpenOrders(tuple([order.order_id for order in found]))
 
         return await self._dispatcher.read_linearizable(context, query)

@@ -16,7 +16,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.operator_page import open_page
+from tests.browser.operator_page import dialog, open_page
 from tests.system.clusters import temporary_cluster
 
 SHOP = "[shop]\nask = name email\npayment = outside\n"
@@ -37,11 +37,11 @@ def browsers(chromium, shop):
         yield browsers
 
 
-def order_as_guest(page):
+def order_as_guest(page, email="robin@example.org"):
     api = page.context.request
     assert api.post("/api/v1/session/guest", data={}).ok
     assert api.post("/api/v1/cart/items", data={"item": "B", "quantity": 1}).ok
-    contact = {"name": "Robin", "email": "robin@example.org"}
+    contact = {"name": "Robin", "email": email}
     return api.post("/api/v1/checkout", data={"contact": contact}).json()
 
 
@@ -156,3 +156,32 @@ def test_an_unreachable_account_offers_a_guests_order(browsers, shop):
 
     assert "user" not in json.loads(sent.value.post_data)
     expect(toasts(staff)).to_contain_text("created.")
+
+
+def test_an_unticked_account_keeps_its_order_on_another_shard(browsers, shop):
+    browsers.allow_error("404.*account")  # The text might have been a username.
+    call, user, guest = shop.operator.call, shop.create_account(), browsers.page()
+    with shop.customer(user) as customer:
+        for number in range(30):  # The balancer chooses each guest's shard.
+            guest.context.clear_cookies()
+            order = order_as_guest(guest, email := f"kim{number}@example.org")
+            call("cancel_order", {"order": order["id"]})
+            link = {"order": order["id"], "access_key": order["access_key"]}
+            if customer.call("keep_order", link)["user"] != user:
+                break
+        else:
+            pytest.fail("no guest was on another shard")
+    page = open_page(browsers, shop, "people")
+    page.get_by_label("Search").fill(email)
+    page.get_by_label("Search").press("Enter")
+    page.get_by_role("link", name="Robin").first.click()
+
+    page.get_by_role("button", name="Erase data").click()
+    modal = dialog(page, "Erase the data")
+    expect(modal.get_by_label(user)).to_be_checked()
+    modal.get_by_label(user).uncheck()
+    modal.get_by_label("Type the email address").fill(email)
+    modal.get_by_role("button", name="Erase data").click()
+
+    expect(page.locator("#view .notice")).to_contain_text("No order or account was")
+    assert call("get_order", {"order": order["id"]})["contact"]["email"] == email

@@ -7,6 +7,7 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
+from cartnet.shop.customers import email_rules
 from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX
 from cartnet.shop.customers.email_rules import EMAIL_CHANGES_MAILED_MAX
@@ -132,6 +133,30 @@ def test_a_correction_by_staff_at_the_same_time_is_kept(shop):
 
     contact = shop.staff("get_order", order=order["id"])["contact"]
     assert (contact["email"], contact["phone"]) == (NEW, "030 123")
+
+
+@pytest.mark.parametrize("by_staff", [False, True])
+def test_orders_get_the_later_of_two_simultaneous_addresses(shop, by_staff):
+    orders = [shop.order(), shop.order()]
+    own = {"password": "correct horse"}, shop.ada
+    args, session = ({"user": "ada", "by": "operator"}, None) if by_staff else own
+    other = {**args, "email": "ada@third.example"}
+    shop.before_command(2, lambda: shop.change_on_shard(other, session))
+
+    shop.change_on_shard({**args, "email": NEW}, session)
+
+    assert shop.ask("get_account", shop.ada)["email"] == NEW
+    assert [*map(shop.email_of, orders)] == [NEW, NEW]
+
+
+def test_only_repeated_changes_leave_a_much_changed_order_alone(shop, monkeypatch):
+    monkeypatch.setattr(email_rules, "APP_CHANGES_MAX", 1)
+    order = shop.pay(shop.order())
+
+    for number in range(EMAIL_CHANGES_MAILED_MAX + 1):
+        shop.change(f"{number}@example.org")
+
+    assert shop.email_of(order) == f"{EMAIL_CHANGES_MAILED_MAX - 1}@example.org"
 
 
 def test_repeated_changes_stop_causing_mails(shop):

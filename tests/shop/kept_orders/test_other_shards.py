@@ -10,7 +10,7 @@ from cartnet.shop.kept_orders.rules import KeepOrder
 from cartnet.shop.shards.clients import ShardClients
 from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of
-from tests.shop.staff_orders.entries import link, reread
+from tests.shop.staff_orders.entries import MUG, enter, link, reread
 
 NEW = {"email": "new@example.com", **PASSWORD}
 
@@ -145,3 +145,28 @@ def test_an_order_that_outlives_its_account_is_erased_as_a_guests(shop):
     assert reread(shop, late)["user"] == first["user"]
     shop.staff("erase_guest", email=EMAIL)
     assert reread(shop, late)["user"] == "~"
+
+
+def test_a_guests_data_leaves_out_the_orders_of_an_account(shop):
+    shop.finish(kept := shop.kept("s2"))
+    shop.finish(guests := shop.buy_as_guest("s2"))
+    shop.kept("s2")  # It is open, but that must not prevent the erasure.
+
+    exported = shop.staff("export_guest", email=EMAIL)["orders"]
+
+    assert [each["id"] for each in exported] == [guests["id"]]
+    assert shop.staff("erase_guest", email=EMAIL) == {"erased": 1}
+    assert code_of(shop.staff, "erase_order", order=kept["id"]) == "conflict"
+    assert reread(shop, kept)["contact"]["email"] == EMAIL
+    assert shop.staff("get_account", user=kept["user"])["user"] == "ada"
+
+
+def test_an_unsettled_exchange_protects_the_orders_on_other_shards(shop, shard):
+    shop.finish(elsewhere := shop.kept("s2"))
+    shop.finish(order := shop.kept(shard))
+    units = {"order": order["id"], "returned": [MUG], "lines": [MUG]}
+    free = enter(shop, shop.staff("quote_exchange", **units)["arguments"])
+    shop.staff("cancel_order", order=free["id"])
+
+    assert code_of(shop.ask, "delete_account", shop.ada, **PASSWORD) == "conflict"
+    assert "contact" in reread(shop, elsewhere)

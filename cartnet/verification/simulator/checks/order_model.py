@@ -9,6 +9,7 @@ from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
+from cartnet.shop.customers.email_rules import EMAIL_CHANGES_MAILED_MAX
 from cartnet.shop.orders.corrections import STAFF_NOTES_MAX
 from cartnet.shop.orders.erased_references import fingerprint, is_erased
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
@@ -128,6 +129,7 @@ class OrderModel:
     payment: PaymentModel | None = None
     changes: int = 0
     staff_notes: int = 0
+    own_corrections: int = 0
     has_saved_settings: bool = False
     has_refunds: bool = False
     pays_on_delivery: bool = False
@@ -519,9 +521,13 @@ class ShardOrdersModel:
         model = self.known.get(command["order"])
         if model is None or model.is_erased or model.present_owner != command["user"]:
             return
-        is_free = not model.is_busy and model.changes < APP_CHANGES_MAX
+        is_own = "by" not in command
+        is_excessive = is_own and model.own_corrections >= EMAIL_CHANGES_MAILED_MAX
+        limit = APP_CHANGES_MAX if is_excessive else ORDER_CHANGES_MAX
+        is_free = not model.is_busy and model.changes < limit
         if is_free and _digest(model) == command["replaces"]:
             model.contact = command["contact"]
+            model.own_corrections += is_own
             by = command.get("by", model.present_owner)
             self.record(command["order"], date, "corrected", by, None)
 

@@ -12,7 +12,7 @@ import { backLink, tile } from "../widgets/sections.js";
 import { findBuyers } from "./buyer_api.js";
 import { formatSpent, INCOMPLETE } from "./buyer_list.js";
 import { ORDERS_MAX, ordersSection } from "./customer_detail.js";
-import { accountsWith, dataButtons } from "./personal_data.js";
+import { accountsWith, dataButtons, findOwners } from "./personal_data.js";
 
 /** The view of one buyer. It calls `retitle()` once it knows the buyer's name. */
 export class BuyerDetail {
@@ -42,6 +42,7 @@ export class BuyerDetail {
       /** @type {Api.FoundOrders} */
       const page = await findOrders({ buyer: email, limit: ORDERS_MAX });
       const { orders } = page;
+      const owners = await findOwners(orders);
       const buyer = orders.length > 0 ? totals.buyers[0] : undefined;
       const summary =
         buyer &&
@@ -60,7 +61,7 @@ export class BuyerDetail {
           "div",
           { class: "two-columns" },
           h("div", {}, summary, ordersSection(shop, page, email)),
-          h("div", { class: "order-side" }, this.#cards(buyer, orders, totals.accounts)),
+          h("div", { class: "order-side" }, this.#cards(buyer, owners, totals.accounts)),
         ),
       );
     }, showReadErrorIn(this.#content));
@@ -68,11 +69,11 @@ export class BuyerDetail {
 
   /**
    * @param {Api.BuyerSummary | undefined} buyer
-   * @param {Api.Order[]} orders the newest orders
+   * @param {string[]} owners the owners of the newest orders
    * @param {Api.FoundAccount[]} found the accounts that match the address
    */
-  #cards(buyer, orders, found) {
-    const users = orders.map(({ user }) => user).filter((user) => !isGuest(user));
+  #cards(buyer, owners, found) {
+    const users = owners.filter((user) => !isGuest(user));
     const accounts = new Set([...users, ...accountsWith(found, this.email)]);
     const { name, phone, address_label: address } = buyer ?? {};
     const details = [

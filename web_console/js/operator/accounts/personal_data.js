@@ -1,6 +1,7 @@
 // @ts-check
 // The dialogs in which staff download and erase the data that belongs to an email address.
 
+import { ALIAS_PREFIX } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { isolateText } from "../../lib/format.js";
@@ -55,6 +56,23 @@ export function accountsWith(found, email) {
   return found.filter((each) => isSameAddress(each.email ?? "", email)).map(({ user }) => user);
 }
 
+/** Resolve to the owners of some orders. An account has its username there, and not its alias. */
+export function findOwners(/** @type {Api.Order[]} */ orders) {
+  const users = new Set(orders.flatMap(({ user }) => user ?? []));
+  return Promise.all([...users].map(resolveAlias));
+}
+
+/** @returns {Promise<string>} */
+async function resolveAlias(/** @type {string} */ user) {
+  if (!user.startsWith(ALIAS_PREFIX)) return user;
+  try {
+    return (await api("GET", `/account?${new URLSearchParams({ user })}`)).user;
+  } catch (error) {
+    if (error.code !== "not_found") throw error;
+    return user; // The account is gone, so its orders count as a guest's.
+  }
+}
+
 function isSameAddress(/** @type {string} */ one, /** @type {string} */ other) {
   return normaliseEmail(one).toLowerCase() === normaliseEmail(other).toLowerCase();
 }
@@ -65,7 +83,7 @@ async function findPerson(/** @type {string} */ email) {
     findBuyers({ text: email }),
     findNewestOrders({ buyer: email }, Infinity),
   ]);
-  const buyers = orders.flatMap(({ user }) => user ?? []);
+  const buyers = await findOwners(orders);
   const holders = accountsWith(found.accounts, email);
   const users = new Set([...buyers.filter((user) => !isGuest(user)), ...holders]);
   const accounts = [...users].map((user) => {

@@ -1,0 +1,34 @@
+"""Tells an account's orders on other shards from the orders of guests, at a balancer.
+
+Such orders belong to the account's alias, which looks like a guest's name. They count
+as a guest's only if the account is gone, for example because its shard was lost.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
+from cartnet.shop.api.identity import GET_ACCOUNT
+from cartnet.shop.api.sender import send
+from cartnet.shop.sessions.users import OPERATOR
+
+if TYPE_CHECKING:
+    from cartnet.shop.routing.forwarder import Forwarder
+
+
+async def is_in_use(forwarder: Forwarder, user: str | None, deadline: float) -> bool:
+    """Return whether an order's ``user`` is the alias of an account that exists."""
+    if user is None or not user.startswith(ALIAS_PREFIX):
+        return False
+    call = GET_ACCOUNT(user=user, by=OPERATOR)
+    for shard in await forwarder.shards.all(deadline):
+        try:
+            await send(shard.call, call, resend=True, deadline=deadline)
+        except ApiError as error:
+            if error.code != "not_found":
+                raise
+        else:
+            return True
+    return False
