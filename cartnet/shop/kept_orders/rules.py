@@ -100,7 +100,7 @@ def find_unkept(tables: Tables, order: OrderRow, owner: str) -> list[OrderRow]:
         for row in _find_linked(tables, unvisited.popleft()):
             is_free = row.username == owner or not owners.has_account(row.username)
             is_new = row.log_index not in found and row.placed_at is not None
-            if is_new and is_free and owners.has_same_email(row, order):
+            if is_new and is_free and owners.may_open(tables, order, row):
                 found[row.log_index] = row
                 unvisited.append(row)
     return [row for row in found.values() if row.username != owner]

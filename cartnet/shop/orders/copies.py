@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.orders import contacts
+from cartnet.shop.orders import owners
 from cartnet.shop.orders.responses import decode_entry, to_response
 from cartnet.shop.orders.results import ListedAddition, ListedCopy
 from cartnet.shop.orders.tables import OrderRow
@@ -170,16 +170,14 @@ def with_added_to(tables: Tables, order: OrderRow, response: Order) -> Order:
 def with_additions(tables: Tables, order: OrderRow, response: Order) -> Order:
     """Name an order's first order, or its placed additions, in its response.
 
-    Whoever can see the order may also open the additions that were mailed to the same
-    address, so those come with their keys.
+    The additions that were mailed to the same customer come with their keys.
     """
     if order.additions is None:
         return with_added_to(tables, order, response)
-    own, listed = contacts.decode_stored(order.contact), []
+    listed = []
     for row in find_additions(tables, order):
         if row.placed_at is not None:
-            is_own = contacts.have_same_email(own, contacts.decode_stored(row.contact))
-            key = row.access_key if is_own else None
+            key = row.access_key if owners.may_open(tables, order, row) else None
             listed.append(ListedAddition(row.order_id, row.number, key))
     return replace(response, additions=tuple(listed))
 

@@ -28,9 +28,18 @@ def has_account(username: str) -> bool:
     return not is_guest(username) or username.startswith(ALIAS_PREFIX)
 
 
-def has_same_email(one: OrderRow, other: OrderRow) -> bool:
-    """Return whether two orders have an email address, and it is the same."""
-    return (email := _email_of(one)) is not None and email == _email_of(other)
+def may_open(tables: Tables, order: OrderRow, linked: OrderRow) -> bool:
+    """Return whether whoever can see an order may also see one that is linked to it.
+
+    Both must have the same email address. That proves nothing about another user's
+    order once the customer has changed the address, because she can type anybody's.
+    """
+    if not _have_same_email(order, linked):
+        return False
+    return linked.username == order.username or not any(
+        (event.what, event.by) == ("corrected", order.username)
+        for event in events.history(tables, order)
+    )
 
 
 def are_available(tables: Tables) -> bool:
@@ -56,7 +65,7 @@ def assign(tables: Tables, order: OrderRow, entry: StaffEntry) -> OrderRow:
         return order  # A plain copy can name an order that is still pending.
     is_linked = order.is_follow_up or entry.ships_with
     if original.username == GUEST_PREFIX or not (
-        is_linked or has_same_email(order, original)
+        is_linked or _have_same_email(order, original)
     ):
         return order
     is_assigned = original.is_assigned if is_linked else 1
@@ -94,6 +103,10 @@ def release_if_mistaken(tables: Tables, old: OrderRow, corrected: OrderRow) -> O
         return corrected
     guest = GUEST_PREFIX + sha256(f"released {old.order_id}".encode()).hexdigest()[:32]
     return transfer(tables, replace(corrected, is_assigned=0), guest)
+
+
+def _have_same_email(one: OrderRow, other: OrderRow) -> bool:
+    return (email := _email_of(one)) is not None and email == _email_of(other)
 
 
 def _email_of(order: OrderRow) -> str | None:

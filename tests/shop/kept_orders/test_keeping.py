@@ -76,6 +76,20 @@ def test_linked_orders_follow_if_they_have_the_same_address(shop, shard):
     assert shop.ids() == {order["id"], addition["id"], successor["id"]}
 
 
+def test_typing_an_additions_address_gives_neither_its_link_nor_the_order(shop, shard):
+    order = shop.buy_as_guest(shard)
+    shop.add_to(order, "bob@example.com")
+    shop.keep(order)
+
+    shop.ask("change_account", shop.ada, email="bob@example.com", **PASSWORD)
+
+    changed = shop.ask("get_order", shop.ada, order=order["id"])
+    assert changed["contact"]["email"] == "bob@example.com"
+    assert [each.get("access_key") for each in changed["additions"]] == [None]
+    shop.keep(changed)
+    assert shop.ids() == {order["id"]}
+
+
 def test_an_additions_key_does_not_take_the_first_order(shop, shard):
     addition = shop.add_to(shop.buy_as_guest(shard))
 

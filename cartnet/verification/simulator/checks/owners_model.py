@@ -44,12 +44,18 @@ class OwnersModel:
         email, taken = email_of(known[name]), [name]
         if not _is_free_for(known[name], owner):
             return
+        holder = known[name].present_owner
+        is_typed = any(
+            (event.order, event.what, event.by) == (name, "corrected", holder)
+            for event in self._orders.events
+        )
         for parent in taken:  # The list grows meanwhile.
             taken += [
                 each
                 for each, order in known.items()
                 if parent in _parents(order) and each not in taken
                 if _is_free_for(order, owner) and email and email_of(order) == email
+                if order.present_owner == holder or not is_typed
             ]
         for each in taken:
             if known[each].present_owner != owner:
@@ -79,11 +85,10 @@ def email_of(order: OrderModel) -> str:
 
 
 def _is_free_for(order: OrderModel, owner: str) -> bool:
-    is_guests = order.present_owner.startswith(
-        "~"
-    ) and not order.present_owner.startswith("~~")
+    holder = order.present_owner
+    is_guests = holder.startswith("~") and not holder.startswith("~~")
     is_takeable = order.purchase is not None and not order.is_erased
-    return is_takeable and (is_guests or order.present_owner == owner)
+    return is_takeable and (is_guests or holder == owner)
 
 
 def _parents(order: OrderModel) -> list[str]:
