@@ -138,13 +138,27 @@ def test_the_account_that_staff_pick_sees_the_order_but_cannot_cancel(browsers, 
 
     expect(page.locator("#to-pay")).to_be_visible()
     expect(page.get_by_role("button", name="Cancel order")).to_have_count(0)
+    expect(page.get_by_text("To change this order, contact the shop.")).to_be_visible()
 
 
-def test_an_unreachable_account_offers_a_guests_order(browsers, shop):
+def test_typing_over_the_accounts_address_unticks_the_account(browsers, shop):
+    user = shop.create_account()
+    shop.operator.call("change_account", {"user": user, "email": "kim@example.org"})
+    staff = fill_new_order(browsers, shop, user)
+
+    staff.get_by_label("Email address").fill("robin@example.org")
+
+    expect(staff.get_by_label("Add the order to the account")).not_to_be_checked()
+
+
+@pytest.mark.parametrize(
+    "details", [{"reason": "account_unavailable"}, {"upgrading": True}]
+)
+def test_an_unreachable_account_offers_a_guests_order(browsers, shop, details):
     browsers.allow_error("503")
     staff = fill_new_order(browsers, shop, shop.create_account())
     error = {"code": "unavailable", "message": "Down."}
-    down = {"error": {**error, "details": {"reason": "account_unavailable"}}}
+    down = {"error": {**error, "details": details}}
     create = "**/api/v1/orders"
     staff.route(create, lambda route: route.fulfill(status=503, json=down), times=1)
     staff.get_by_role("button", name="Create order · ").click()

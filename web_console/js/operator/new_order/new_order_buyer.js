@@ -68,6 +68,7 @@ export function buyerFields(/** @type {Context} */ context) {
     vatId.showValue(order.vat_id);
     search.showValue("");
     owner.show(undefined);
+    email.input.oninput = null;
     earlier.element.hidden = true;
     more.open = Boolean(note.value || vatId.value);
     showAddresses(order);
@@ -88,6 +89,8 @@ export function buyerFields(/** @type {Context} */ context) {
     const { address: own, other_addresses: others = [], vat_id, ...contact } = details;
     show({ contact: { ...contact, note: note.value }, address: own, vat_id });
     owner.show(found.user);
+    // Staff who have picked the wrong customer may just type over the details.
+    if (contact.email) email.input.oninput = owner.untick;
     const all = [own, ...others];
     earlier.setChoices(all.map((each, index) => [index, addressLine(each ?? {})]));
     earlier.showValue(0);

@@ -19,7 +19,6 @@ import { OrderLines } from "./new_order_lines.js";
 import { OrderTerms } from "./new_order_terms.js";
 
 const NEW_TOTAL = "The total has changed. Check it, and create the order again.";
-const NO_ACCOUNT = "account_unavailable";
 const NOT_REPLACEABLE =
   /^(not_cancelled|already_replaced|is_exchange|payment_(refunded|moved|not_movable|differs))$/;
 
@@ -200,7 +199,8 @@ export class OrderForm {
     const { field: path, reason } = error.details;
     if (this.copy.link.replaces && NOT_REPLACEABLE.test(reason))
       return setChildren(this.problem, this.copy.refusal(error.message));
-    if (reason === NO_ACCOUNT) return setChildren(this.problem, this.#offerGuestOrder());
+    if (this.#isAccountUnavailable(error))
+      return setChildren(this.problem, this.#offerGuestOrder());
     if (this.addition.showShippingRefusal(error)) return;
     const refusal = this.addition.refusal(error);
     if (refusal) return setChildren(this.problem, refusal);
@@ -217,7 +217,13 @@ export class OrderForm {
     if (isFocused) field.input.focus();
   }
 
-  /** Create the notice that offers to do without an account whose shard is down. */
+  /** Return whether the picked account's shard is down, or is still being upgraded. */
+  #isAccountUnavailable(/** @type {ApiError} */ { details }) {
+    const isTooEarly = Boolean(details.upgrading && this.buyer.owner.user);
+    return isTooEarly || details.reason === "account_unavailable";
+  }
+
+  /** Create the notice that offers to do without the account. */
   #offerGuestOrder() {
     const onclick = () => {
       this.buyer.owner.untick();
@@ -296,8 +302,8 @@ export class OrderForm {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const { code, details } = error;
-      // That refusal comes before anything is sent, but an earlier attempt may have succeeded.
-      const isOpen = details.reason === NO_ACCOUNT ? !!this.#unconfirmed : error.isTransient;
+      // An unavailable account means that this attempt created nothing. An earlier one may have.
+      const isOpen = this.#isAccountUnavailable(error) ? !!this.#unconfirmed : error.isTransient;
       this.inputs.disabled = isOpen || (!!this.#unconfirmed && code === "unauthenticated");
       this.#unconfirmed = this.inputs.disabled ? request : null;
       if (request) storeRequest(this.user, this.#unconfirmed);

@@ -96,12 +96,11 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
       text,
       h("p", { class: "small muted" }, updateNote),
       !ownerButtons &&
-        !order.staff_entry &&
         h(
           "p",
           { class: "small muted" },
-          // Only staff can cancel an order that an account has kept on another shard.
-          order.user.startsWith(ALIAS_PREFIX)
+          // Only staff can cancel an order that they entered, or that is kept on another shard.
+          order.staff_entry || order.user.startsWith(ALIAS_PREFIX)
             ? gettext("To change this order, contact the shop.")
             : gettext(
                 "To change this order, use the browser or the account with which you placed it.",
