@@ -35,6 +35,7 @@ NEWER_CALLS = {
     "orders/app_holds.py": 1,
     "orders/copies.py": 1,
     "orders/corrections.py": 7,
+    "orders/exchange_refunds.py": 1,
     "orders/fulfilment.py": 5,
     "orders/invoicing.py": 4,
     "orders/next_number.py": 1,
