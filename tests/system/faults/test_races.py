@@ -33,7 +33,7 @@ class RaceTests(SynchronousTestCase):
                 item = {"item": "last", "name": "The last one", "price": 3, "stock": 1}
                 operator.call("put_item", item)
             balancers = cluster.balancers
-            ready = threading.Barrier(CLIENTS)
+            ready = threading.Barrier(CLIENTS, timeout=GIVE_UP_SECONDS)
 
             def race(n: int) -> tuple[dict[str, Any] | ErrorResponse, bool]:
                 """Return the checkout's outcome and whether the cart is unchanged."""
@@ -77,7 +77,7 @@ class RaceTests(SynchronousTestCase):
         with temporary_cluster(Path(self.mktemp())) as cluster:
             cluster.start_all()
             balancers = cluster.balancers
-            ready = threading.Barrier(8)
+            ready = threading.Barrier(8, timeout=GIVE_UP_SECONDS)
 
             def race(n: int) -> str:
                 with RetryingClient("", [balancers[n % 3]]) as racer:
