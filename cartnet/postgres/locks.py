@@ -107,7 +107,7 @@ _LOCK_PRODUCT_REVIEWS: Final = (
     f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetY')})"
 )
 _LOCK_VISITS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetH')})"
-_LOCK_FOLLOW_UPS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetF')})"
+LOCK_FOLLOW_UPS: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetF')})"
 
 _BY_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
 _SESSION_COLUMNS = """
@@ -218,7 +218,13 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
         case Lock.BOOKS:
             cursor.execute(LOCK_BOOKS)
         case Lock.FOLLOW_UPS:
-            cursor.execute(_LOCK_FOLLOW_UPS)
+            cursor.execute(LOCK_FOLLOW_UPS)
+        case Lock.FOLLOW_UPS_IF_LINKED:
+            cursor.execute(
+                f"{LOCK_FOLLOW_UPS} FROM orders WHERE log_index = ?"
+                " AND (copied_from IS NOT NULL OR additions IS NOT NULL)",
+                (parse_log_index(command.order),),
+            )
         case Lock.WITHDRAWALS:
             cursor.execute(_LOCK_WITHDRAWALS)
         case Lock.REDIRECTS:

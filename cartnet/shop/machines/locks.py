@@ -31,6 +31,13 @@ class Lock(IntEnum):
     FOLLOW_UPS = auto()
     """Make the other commands that link orders or store steps wait, for all orders."""
 
+    FOLLOW_UPS_IF_LINKED = auto()
+    """Take ``FOLLOW_UPS`` only if the command's ``order`` is linked to another.
+
+    An order can get its first addition before it is locked. That addition has no
+    tracking number yet, so ``MarkOrder`` stores no step for it.
+    """
+
     NAMED_ACCOUNT = auto()
     """Lock the account named in the command's ``username``."""
 

@@ -39,7 +39,7 @@ class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
 
     call = "mark_order"
     key_fields = ("order", "delivery", "tracking", "note")
-    locks = (Lock.FOLLOW_UPS, Lock.ORDER)
+    locks = (Lock.FOLLOW_UPS_IF_LINKED, Lock.ORDER)
 
     order: str
     delivery: str

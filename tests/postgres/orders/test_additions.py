@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from cartnet.base.limits import ADDITIONS_MAX
+from cartnet.postgres.locks import LOCK_FOLLOW_UPS
 from tests.postgres.two_processes import concurrently, outcome
 from tests.postgres.whole_process import (
     DatabaseTestCase,
@@ -120,6 +121,18 @@ class AdditionTests(DatabaseTestCase):
             self.assertLessEqual(set(outcomes), {"ok", "unavailable"})
             [vat_id] = {(await self.get(each))["vat_id"] for each in family}
             self.assertEqual(vat_id[:3], f"DE{turn}")
+
+    async def test_unlinked_order_is_marked_while_linked_ones_change(self):
+        await self.open()
+        order, holder = await self.paid(), self.connect()
+
+        with holder.transaction():
+            holder.execute(LOCK_FOLLOW_UPS)
+            marked = await self.shop.staff(
+                "mark_order", order=order, delivery="shipped", tracking="A"
+            )
+
+        self.assertEqual(marked["tracking"], "A")
 
     async def test_correction_races_with_shipping(self):
         """The address at the moment of shipping is the one that the addition keeps."""
