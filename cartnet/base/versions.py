@@ -122,6 +122,3 @@ exchange or add items that do not suit the shipping.
 
 DEFAULT_WITHDRAWAL_HOLDS: Final = Capability(V15)
 """A shop that has not chosen a value for ``withdrawal_holds`` has it turned on."""
-
-RESTOCKED_EXCHANGES: Final = Capability(V15)
-"""An exchange restocks its returned units unless ``restock_returned`` is false."""

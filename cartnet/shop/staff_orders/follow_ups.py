@@ -110,7 +110,7 @@ def _count_exchangeable(original: Order) -> Counter[str]:
         for count in original.unit_counts:
             left[count.item] -= sum([each.quantity for each in count.exchanged])
         return left
-    # An order with units and exchanges lacks the counts only before format version 15.
+    # An order with units and exchanges lacks the counts only during an upgrade.
     for copy in original.copies:
         if copy.status != "cancelled":
             left.subtract({line.item: line.quantity for line in copy.returned})

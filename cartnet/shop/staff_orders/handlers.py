@@ -21,6 +21,7 @@ from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders import contact_arguments, contacts
 from cartnet.shop.orders.results import PlacedOrder, StaffEntry, as_placed
 from cartnet.shop.orders.steps.runner import StepRunner
+from cartnet.shop.orders.unit_counts import is_counting
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.handlers import bind_price_lines
@@ -186,14 +187,16 @@ class StaffOrderHandlers:
             await dispatcher.propose(command, context.deadline)
         return {}
 
-    def _restocks_returned(self, args: StaffOrderArgs) -> bool:
+    async def _restocks_returned(self, context: RequestContext[StaffOrderArgs]) -> bool:
+        args = context.args
         if args.restock_returned is not None:
             return args.restock_returned
         # The previous release's balancers drop a false value. Only ours always send
         # `any_shipping`.
-        version = self._dispatcher.store.version
-        is_default = versions.RESTOCKED_EXCHANGES.is_available(version)
-        return is_default and bool(args.returned) and args.any_shipping is not None
+        if not args.returned or args.any_shipping is None:
+            return False
+        # Without the counts, a later refund would restock the same units again.
+        return await self._dispatcher.read_linearizable(context, is_counting)
 
     async def _build_command(
         self, context: RequestContext[StaffOrderArgs]
@@ -233,7 +236,7 @@ class StaffOrderHandlers:
                 args.replaces,
                 to_requested(args.returned),
                 ships_with=args.ships_with is not None,
-                restock_returned=self._restocks_returned(context.args),
+                restock_returned=await self._restocks_returned(context),
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),
             texts=args.stored_texts,

@@ -6,6 +6,7 @@ import pytest
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects import group as groups
 from cartnet.shop.staff_orders.calls import CREATE_ORDER, FINISH_PAYMENT_MOVES
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of
@@ -199,6 +200,26 @@ def test_older_balancer_that_has_dropped_false_restocks_nothing(shop):
     assert out(shop) == (3, 1)
     enter(shop, arguments, key="k", restock_returned=False)  # The hash is the same.
     assert out(shop) == (3, 1)
+
+
+def test_old_default_applies_while_an_older_release_writes(shop, monkeypatch):
+    """On PostgreSQL, that can be so although the format version is new."""
+    monkeypatch.setattr(groups, "writers_version", lambda _: versions.V14)
+    order = sell(shop)
+    exchange(shop, order)
+
+    shop.refund(order, lines=[MUG])
+
+    assert out(shop) == (2, 1)
+
+
+def test_counts_are_shown_only_once_a_refund_can_name_an_exchange():
+    shop = Bookshop(version=versions.V14)
+    order = sell(shop)
+    exchange(shop, order)
+
+    assert "unit_counts" not in reread(shop, order)
+    shop.stop()
 
 
 def test_refund_from_before_the_upgrade_has_settled_its_debt():
