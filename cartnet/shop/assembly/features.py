@@ -373,7 +373,7 @@ FEATURES: Final = (
         "orders",
         notifications_calls.CONFIRMATION_CALLS,
         shard=confirmations.SHARD,
-        in_shard=lambda s: ConfirmationHandlers(s.dispatcher),
+        in_shard=lambda s: ConfirmationHandlers(s.dispatcher, s.coordinator),
         in_router=lambda r: ConfirmationRoutes(r.routes, r.shard_ids),
     ),
     Feature(

@@ -8,7 +8,8 @@ from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.shop.api.sender import send
 from cartnet.shop.notifications.calls import LIST_RECEIVERS, RESEND_CONFIRMATION
-from cartnet.shop.orders.results import PlacedOrder, as_placed
+from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
+from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.views import for_staff
 
 if TYPE_CHECKING:
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
 
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.notifications.calls import ResendConfirmationArgs
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
@@ -55,9 +57,13 @@ class ConfirmationRoutes:
 class ConfirmationHandlers:
     """Proposes the command, and returns the order as staff may see it."""
 
-    def __init__(self, dispatcher: Dispatcher) -> None:
+    def __init__(self, dispatcher: Dispatcher, coordinator: Coordinator) -> None:
         self._dispatcher = dispatcher
+        self._steps = StepRunner(dispatcher, coordinator)
         dispatcher.serve(RESEND_CONFIRMATION, self._resend)
 
     async def _resend(self, context: RequestContext) -> PlacedOrder:
-        return as_placed(for_staff(await self._dispatcher.propose_command(context)))
+        command = self._dispatcher.build_command(context, None)
+        order = await self._steps.propose(context, command)
+        assert isinstance(order, Order)
+        return as_placed(for_staff(order))

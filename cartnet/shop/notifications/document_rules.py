@@ -17,6 +17,7 @@ from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.tables import DocumentMailRow
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.steps.tables import FOLLOWING, awaits_email
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -97,12 +98,18 @@ def recipient(shard: Tables, order_id: str) -> Recipient:
     """Return an order's current e-mail address and the secret of its private link.
 
     The result is empty if the customer has been deleted.
+
+    :raises ApiError: ``unavailable`` while the order awaits a new address.
     """
-    order = orders.find(shard, None, order_id)
-    if order is None or order.user == GUEST_PREFIX or order.contact is None:
+    if (row := orders.by_id(shard, order_id)) is None:
         return Recipient()
-    index, unmailed = orders.parse_log_index(order_id), None
-    if index and order.staff_entry and not order.staff_entry.notify:
+    if awaits_email(shard, row):
+        FOLLOWING.raise_()
+    order = orders.to_response(shard, row)
+    if order.user == GUEST_PREFIX or order.contact is None:
+        return Recipient()
+    index, unmailed = row.log_index, None
+    if order.staff_entry and not order.staff_entry.notify:
         unmailed = next(
             (each.id for each in documents.summaries(shard, index, 0)), None
         )

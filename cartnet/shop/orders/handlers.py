@@ -39,6 +39,7 @@ from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.orders.search.interrupted import InterruptedSearches
 from cartnet.shop.orders.search.page_search import PageSearch
 from cartnet.shop.orders.steps.runner import StepRunner
+from cartnet.shop.orders.steps.tables import awaits_email
 from cartnet.shop.orders.views import for_customer, for_download, for_staff
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import MovePayment
@@ -306,10 +307,16 @@ class OrderHandlers:
 
 
 def _for_mail(tables: Tables, at_events: Iterable[Order]) -> Iterator[Order]:
-    """Yield the orders of events, and name each addition's first order."""
+    """Yield the orders of events, and name each addition's first order.
+
+    Stop at an order that awaits a new email address. The sender asks again.
+    """
     for order in at_events:
-        row = orders.by_id(tables, order.id) if order.staff_entry else None
-        yield order if row is None else with_added_to(tables, row, order)
+        row = orders.by_id(tables, order.id)
+        assert row is not None, "only placed orders have events"
+        if awaits_email(tables, row):
+            return
+        yield with_added_to(tables, row, order)
 
 
 def _for_staff(tables: Tables, at_events: Iterable[Order], now: int) -> Iterator[Order]:

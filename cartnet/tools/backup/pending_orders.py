@@ -85,8 +85,7 @@ def settle_orders(
         _finish_checkouts(shard, shard_id, inventory, terms)
         # An order cannot be cancelled while its swap is pending.
         order_changes.finish_swaps(shard, shard_id, inventory)
-        with steps.set_aside(shard.objects):
-            notes += _cancel_restocked_orders(shard, shard_id, inventory)
+        notes += _cancel_restocked_orders(shard, shard_id, inventory)
         _resolve_matched_payments(shard, inventory)
     # Delete the rejected allocations. They are stored only to answer retries, and no
     # checkout is left to retry.

@@ -11,6 +11,7 @@ import pytest
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
+from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.orders.results import EventOrders
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.steps.runner import StepRunner
@@ -64,8 +65,8 @@ def partners(shop, order):
     return [hold["order"] for hold in holds if hold["kind"] == "ships_with"]
 
 
-def mails(shop, order):
-    """Return the mails that the shard of an order would send about all its events."""
+def read_for_mail(shop, order):
+    """Return the orders at a shard's events, as the mail sender gets them."""
     shop.run(3)
     args = {
         "group_id": order["id"].rpartition("-")[0],
@@ -74,7 +75,12 @@ def mails(shop, order):
         "with_access_keys": True,
     }
     response = shop.wait(shop.shards["s1"].call("list_events", args, resend=True))
-    found = msgspec.json.decode(response, type=EventOrders).orders
+    return msgspec.json.decode(response, type=EventOrders).orders
+
+
+def mails(shop, order):
+    """Return the mails that the shard of an order would send about all its events."""
+    found = read_for_mail(shop, order)
     return [mail for each in found if (mail := customer_mail(shop.settings, each))]
 
 
@@ -274,6 +280,41 @@ class Following:
         assert {(e.code, e.message) for e in errors} == {
             ("unavailable", steps.FOLLOWING.message)
         }
+
+    def test_mails_wait_for_a_new_email_address(self, shop):
+        first = shop.buy()
+        addition = add_to(shop, first)
+
+        def find_addressees():
+            found = read_for_mail(shop, first)
+            return [each.contact.email for each in found if each.id == addition["id"]]
+
+        def find_invoice_addressee():
+            args = {"order": addition["id"]}
+            asking = shop.shards["s1"].call("read_recipient", args, resend=True)
+            return msgspec.json.decode(shop.wait(asking), type=Recipient).email
+
+        with interrupted_after(0):
+            error_of(correct, shop, first, contact={"email": NEW})
+            shop.pay(addition)
+            assert find_addressees() == []
+            assert code_of(find_invoice_addressee) == "unavailable"
+        run_job(shop)
+
+        assert find_addressees() == [NEW] * 3
+        assert find_invoice_addressee() == NEW
+
+    def test_resent_confirmation_finishes_a_step_first(self, shop, family):
+        with interrupted_after(0):
+            error_of(correct, shop, family[0], contact={"email": NEW})
+        args = {"order": family[1]["id"], "by": "operator"}
+
+        shop.wait(
+            shop.shards["s1"].call("resend_confirmation", args, key="k", resend=True)
+        )
+
+        changes = [each["what"] for each in reread(shop, family[1])["changes"]]
+        assert changes[-2:] == ["corrected", "confirmation_resent"]
 
     def test_erasure_waits_for_a_step(self, shop, family):
         for order in family:

@@ -113,7 +113,7 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
                 + (reminder.blocks if reminder else []),
                 has_address=True,
             )
-        case ("cancelled", _) if not (is_moved_to_cart(order) or is_unmailed):
+        case ("cancelled", _) if not is_moved_to_cart(order):
             return Announcement(
                 _("We have received the return of your order %(number)s")
                 if order.delivery == "returned"

@@ -55,18 +55,15 @@ class StepRunner:
         return await self._dispatcher.propose(command, context.deadline)
 
     async def finish(self, context: RequestContext, order: str) -> None:
-        """Apply the ready steps that an order has caused, and those that they cause.
+        """Apply the ready steps that an order has caused.
 
         :raises ApiError: ``timeout`` if that fails, because the order has changed.
         """
-        sources = [parse_log_index(order)]
+        source = parse_log_index(order)
         try:
-            while sources:
-                source = sources.pop()
-                for step in await self._find_ready(context):
-                    if step.source == source:
-                        await self._apply(context, step)
-                        sources.append(step.log_index)
+            for step in await self._find_ready(context):
+                if step.source == source:
+                    await self._apply(context, step)
         except ApiError:
             raise _unfinished() from None
 

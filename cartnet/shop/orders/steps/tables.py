@@ -113,6 +113,15 @@ def find_all(tables: Tables) -> list[OrderStepRow]:
     return tables.select(OrderStepRow, "TRUE ORDER BY step, log_index")
 
 
+def awaits_email(tables: Tables, order: OrderRow) -> bool:
+    """Return whether an order is about to get a new email address.
+
+    Its mails must wait until then, because the old address may be a stranger's.
+    """
+    action = step.decode_action() if (step := find(tables, order)) else None
+    return isinstance(action, CopyContact) and "email" in action.fields
+
+
 def check_idle(tables: Tables, *orders: OrderRow) -> CommandRejected | None:
     """Return ``unavailable`` if any of some orders has a step to take."""
     return FOLLOWING if any(find(tables, order) for order in orders) else None
