@@ -122,3 +122,12 @@ exchange or add items that do not suit the shipping.
 
 DEFAULT_WITHDRAWAL_HOLDS: Final = Capability(V15)
 """A shop that has not chosen a value for ``withdrawal_holds`` has it turned on."""
+
+ACCOUNTS_ORDERS: Final = Capability(V15)
+"""An account has an alias for other shards, and its open orders follow its address."""
+
+STEPS_TABLE: Final = Capability(V15)
+"""A shard has the table of the steps that orders have yet to take."""
+
+REVOCATIONS_TABLE: Final = Capability(V15)
+"""A group has the table of revocations and erasures."""

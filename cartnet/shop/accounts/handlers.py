@@ -8,6 +8,7 @@ from urllib.parse import quote
 from msgspec.structs import asdict, replace
 from twisted.internet.defer import Deferred
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
 from cartnet.replication.objects.group import time_at, writers_version
@@ -44,7 +45,6 @@ from cartnet.shop.accounts.usernames import skeleton
 from cartnet.shop.addresses.mail_addresses import is_address
 from cartnet.shop.api.identity import GET_ACCOUNT, WHOAMI, AccountArgs, OwnAccount
 from cartnet.shop.api.throttle import RateLimit
-from cartnet.shop.machines import old_rules
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
@@ -335,7 +335,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         args, dispatcher = context.args, self._dispatcher
         command = ChangeAccount(account.username, args.email, handled)
         writers = await dispatcher.read_linearizable(context, writers_version)
-        if args.email and old_rules.ORDER_OWNERS.is_available(writers):
+        if args.email and versions.ACCOUNTS_ORDERS.is_available(writers):
             if rejection := check_handled(account, handled):
                 rejection.raise_()
             await self._correct_orders(

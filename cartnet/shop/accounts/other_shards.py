@@ -14,11 +14,11 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.tables import AccountRow
-from cartnet.shop.machines import old_rules
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ def with_shard(account: AccountRow, shard: str) -> AccountRow:
 
 def find_by_alias(tables: Tables, alias: str) -> AccountRow | None:
     """Return the account that has an alias, if this is its own shard."""
-    if not old_rules.ORDER_OWNERS.is_available(group.version(tables)):
+    if not versions.ACCOUNTS_ORDERS.is_available(group.version(tables)):
         return None
     return next(iter(tables.select(AccountRow, "alias = ?", alias)), None)
 

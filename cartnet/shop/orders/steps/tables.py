@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import stored
@@ -108,7 +109,7 @@ def find(tables: Tables, target: OrderRow) -> OrderStepRow | None:
 
 def find_all(tables: Tables) -> list[OrderStepRow]:
     """Return a shard's steps, oldest first. Most of the time there are none."""
-    if not old_rules.ORDER_STEPS.is_available(group.version(tables)):
+    if not versions.STEPS_TABLE.is_available(group.version(tables)):
         return []
     return tables.select(OrderStepRow, "TRUE ORDER BY step, log_index")
 
