@@ -366,9 +366,11 @@ def plan_stripe_cancellation(tables: Tables, order: OrderRow) -> ReturnPlan | No
     """Return what to restock if Stripe's dashboard has refunded an order in full.
 
     Only staff know whether packed goods can be sold again, so those are not restocked.
+    A tracking number shows that at least one parcel is packed.
+
     This may search a table, so call it before any write of a log entry.
     """
-    if order.status is not None or order.delivery is not None:
+    if order.status is not None or order.delivery is not None or order.tracking:
         return None
     if not old_rules.REFUND_RESTOCKS.is_available(group.writers_version(tables)):
         return None

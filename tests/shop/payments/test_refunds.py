@@ -154,6 +154,17 @@ def test_the_dashboard_restocks_only_the_unrefunded_units(shop, restock, stock):
     assert (shop.get(order)["status"], shop.stock()) == ("cancelled", stock)
 
 
+def test_the_dashboard_restocks_nothing_once_a_parcel_has_left(shop, paid):
+    order, payment = paid
+    shop.staff("ship_order", order=order, tracking="A", complete=False)
+
+    shop.account.refund(payment, 1000)
+    shop.deliver(*shop.account.events)
+    shop.run(3)
+
+    assert (shop.get(order)["status"], shop.stock()) == ("cancelled", 999)
+
+
 def test_the_mail_about_that_cancellation_promises_no_second_refund(shop):
     order, page = shop.start(contact={"email": "ada@example.org"})
     shop.account.refund(shop.account.pay(page), 1000)
