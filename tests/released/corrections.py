@@ -91,6 +91,40 @@ INTENDED: Final[Sequence[Difference]] = [
         released="True",
         today="False",
     ),
+    # A successor, an exchange and an addition get the user of their original.
+    *(
+        Difference("*op@lb0> *", at, f"{{{guest}_guest}}", owner)
+        for at in ("ok.user", "ok.orders.0.user")
+        for guest, owner in (
+            ("second", "ann"),
+            ("second", "{first_guest}"),
+            ("third", "ann"),
+            ("free", "ann"),
+            ("free", "{first_guest}"),
+            ("addition", "ann"),
+            ("exchange", "ann"),
+        )
+    ),
+    # If that user is an account, they are no longer among a guest's data.
+    Difference(
+        request='op@lb0> {"id": 27, "call": "export_guest", *"ann@example.org"}}',
+        at="ok.orders",
+        released="[{'id': '{exchange}', *",
+        today="[]",
+    ),
+    Difference(
+        request='op@lb0> {"id": 37, "call": "erase_order", *"{third}"}}',
+        at="ok",
+        released="{'erased': 1}",
+        today="(missing)",
+    ),
+    # A customer's download leaves out the holds, which are meant for staff.
+    Difference(
+        request='*"call": "export_*',
+        at="ok.orders.*.shipping_holds",
+        released="*",
+        today="(missing)",
+    ),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
 
