@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.twofactor.totp import TOTP
 
 from tests.released.corrections import hide_staff
 from tests.released.files import without_new_fields, without_volatile
+from tests.released.stored.migration import Migration
 from tests.released.stored.shop import Shop
 from tests.system.clusters import BOOKS_WARNINGS
 from tests.system.conditions import eventually
@@ -180,11 +181,17 @@ class Record(msgspec.Struct):
     def verify(self, shop: Shop, *, restored: bool = False) -> None:
         """Check that the shop gives the recorded responses and has its pictures.
 
+        After :meth:`Shop.migrate_orders`, they must have the migration's changes.
+
         :param restored: ignore the random prefix that each restore gives to cursors.
         """
         both = [self.current_answers(shop), self._stable(self.answers)]
         if not shop.runs_release and "test payment" in self.orders:
             _deduct_test_payment(self.questions, both[1], self.orders["test payment"])
+        if not shop.runs_release:
+            _remove_exported_holds(self.questions, both[1])
+        if not shop.runs_release and "matched by reference" in self.orders:
+            _settle_match(self.questions, both[1], self.orders["matched by reference"])
         if restored:
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
         if restored or shop.server is not None:
@@ -197,13 +204,18 @@ class Record(msgspec.Struct):
         if shop.format < 4:
             # A cart lists the arguments of a checkout, which have since gained one.
             both = json.loads(re.sub(_CONTACT_TAKEN, r"\1", json.dumps(both)))
+        migration = Migration(self.orders, self.answers)
         for question, today, released in zip(self.questions, *both, strict=True):
+            if shop.has_migrated():
+                released = migration.change_response(question, released, today)
             if not shop.runs_release:
                 is_export = question["call"] == "export_guest"
                 for_customer = is_export or question["as"] not in _STAFF
                 released = hide_staff(released, today, for_customer=for_customer)
             if question["call"] == "list_receivers" and shop.mail is None:
                 self._undo_new_failures(today, released)
+            if question["call"] == "list_apps" and shop.has_migrated():
+                self._undo_new_uses(today, released)
             assert without_new_fields(today, released) == released, (
                 question,
                 today,
@@ -226,6 +238,12 @@ class Record(msgspec.Struct):
                 assert "Connection was refused" in now["why"], now
                 now.update(failing_since=None, why=None)
 
+    def _undo_new_uses(self, today: dict[str, Any], released: dict[str, Any]) -> None:
+        """Remove the use of an app's key by the check before the migration."""
+        for now, then in zip(today["ok"]["apps"], released["ok"]["apps"], strict=True):
+            if (now.get("used_at") or 0) >= self.stopped_at:
+                now["used_at"] = then.get("used_at")
+
     def _stable(self, value: Any) -> Any:
         """Remove the times that depend on when the data is opened."""
         if isinstance(value, list):
@@ -237,6 +255,37 @@ class Record(msgspec.Struct):
         return {k: self._stable(v) for k, v in value.items() if k not in late}
 
 
+def _results_of(
+    questions: list[dict[str, Any]], answers: list[dict[str, Any]], call: str
+) -> list[dict[str, Any]]:
+    """Return the results of the recorded requests for one call."""
+    pairs = zip(questions, answers, strict=True)
+    return [a["ok"] for q, a in pairs if q["call"] == call and "ok" in a]
+
+
+def _remove_exported_holds(
+    questions: list[dict[str, Any]], answers: list[dict[str, Any]]
+) -> None:
+    """Remove staff's holds, which releases up to 0.13.0 put into a guest's download."""
+    for page in _results_of(questions, answers, "export_guest"):
+        for order in page["orders"]:
+            order.pop("shipping_holds", None)
+
+
+def _settle_match(
+    questions: list[dict[str, Any]], answers: list[dict[str, Any]], order_id: str
+) -> None:
+    """Mark a refund as done in the event of a late payment that a successor has.
+
+    Releases up to 0.13.0 showed it as due until the next event.
+    """
+    for page in _results_of(questions, answers, "list_order_events"):
+        for order in [event["order"] for event in page["events"]]:
+            latest = [change["what"] for change in order.get("changes", [])[-1:]]
+            if order["id"] == order_id and latest == ["paid"]:
+                order["payment"]["refund"] = order["refunds"][0]["status"] = "done"
+
+
 def _deduct_test_payment(
     questions: list[dict[str, Any]], answers: list[dict[str, Any]], order_id: str
 ) -> None:
@@ -244,11 +293,7 @@ def _deduct_test_payment(
 
     Releases up to 0.13.0 counted a test payment as revenue.
     """
-
-    def results_of(call: str) -> list[dict[str, Any]]:
-        pairs = zip(questions, answers, strict=True)
-        return [a["ok"] for q, a in pairs if q["call"] == call and "ok" in a]
-
+    results_of = partial(_results_of, questions, answers)
     order = next(each for each in results_of("get_order") if each["id"] == order_id)
     for overview in results_of("get_overview"):
         for currency in overview["sales"]:

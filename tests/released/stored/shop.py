@@ -114,6 +114,28 @@ holds_job.PASS_SECONDS = 86_400
 """
 """A patch that keeps stored exchanges from getting an event in the middle of a test."""
 
+_HOLDING_MIGRATION: Final = """
+from pathlib import Path
+from cartnet.shop.customers import migration_job
+
+folder, finished = Path({folder!r}), set()
+send = migration_job.OrderMigrationJob.send
+
+async def send_once_allowed(job, shard, call):
+    if not (folder / "may-migrate").exists():
+        return migration_job.MigrationProgress("waiting")
+    progress = await send(job, shard, call)
+    if progress.state == "finished":
+        finished.add(shard)
+        if finished.issuperset(job._shards.values()):
+            (folder / "migrated").touch()
+    return progress
+
+migration_job.OrderMigrationJob.send = send_once_allowed
+migration_job.PAUSE_SECONDS["waiting"] = 0.2
+"""
+"""A patch that makes the migration of orders wait for :meth:`Shop.migrate_orders`."""
+
 
 def patched(*patches: str) -> tuple[str, ...]:
     """Return a wrapper command that runs the shop with these patches."""
@@ -263,13 +285,26 @@ class Shop:
     def start(self, *options: str, wrapper: Sequence[str] = ()) -> None:
         """Start the cluster in one process, and wait until it is serving."""
         before = self._times_serving()
-        if not (self.runs_release or self.runs_holds_job):
-            wrapper = [*wrapper, *patched(_WITHOUT_HOLDS_JOB)]
+        if not self.runs_release:
+            patches = [_HOLDING_MIGRATION.format(folder=str(self.cluster.folder))]
+            if not self.runs_holds_job:
+                patches.append(_WITHOUT_HOLDS_JOB)
+            wrapper = [*wrapper, *patched(*patches)]
         wrapper = [*wrapper, sys.executable, clock.__file__, str(self.now())]
         self.cluster.start("all", *options, wrapper=wrapper)
         eventually(lambda: self._times_serving() > before, "the shop serves")
         # A balancer answers this once it has the catalogue, which carts need.
         self.send({"call": "watch_inventory", "args": {}})
+
+    def migrate_orders(self) -> None:
+        """Let the job migrate the stored orders, and wait until every shard is done."""
+        if self.server is not None:
+            self.cluster.admin_command("finish-upgrade")
+        (self.cluster.folder / "may-migrate").touch()
+        eventually(self.has_migrated, "the orders are migrated")
+
+    def has_migrated(self) -> bool:
+        return (self.cluster.folder / "migrated").exists()
 
     def _times_serving(self) -> int:
         self.cluster.check_running()

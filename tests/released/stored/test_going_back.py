@@ -122,6 +122,7 @@ def test_stored_shop(tmp_path):
         shop.start()
         cluster.wait_until_upgraded()
         record.verify(shop)
+        shop.migrate_orders()
         record.call(shop, "operator", "set_next_order_number", number=5_000_000)
         lost = record.call(shop, "guest", "checkout", **record.terms)
         cluster.stop()

@@ -15,6 +15,7 @@ from cartnet.shop.notifications.mails import notice_mail
 from tests.postgres.server import Server
 from tests.released import LATEST, extract
 from tests.released.stored.features import ONE_TEA
+from tests.released.stored.migration import Migration
 from tests.released.stored.record import Record, install
 from tests.released.stored.releases import releases_since
 from tests.released.stored.rows import lasting_rows, rows_in
@@ -108,7 +109,7 @@ def test_replica_files(release: str, stored: Path, tmp_path: Path) -> None:
         shop.start()
         shop.cluster.wait_until_upgraded()
 
-        record.verify(shop)
+        verify_around_migration(shop, record)
         continue_trading(shop, record)
 
         for group in shop.cluster.groups:
@@ -153,20 +154,24 @@ def test_replica_files_keep_their_rows(
 ) -> None:
     """Opening old files preserves every stored value, even those no response shows.
 
-    The copy that is kept for going back has exactly the stored rows.
+    The migration of orders makes only its intended changes. The copy that is kept for
+    going back has exactly the stored rows.
     """
     with shop_in(tmp_path / "shop", release) as shop:
         record = install(shop, stored / "replicas")
         shop.start()
         shop.cluster.wait_until_upgraded()
         record.verify(shop)
+        shop.migrate_orders()
         shop.cluster.stop()
         opened = rows_in(shop.cluster.folder / "db")
 
     before = rows_in(stored / "replicas" / "db")
     assert rows_in(shop.cluster.folder / "db" / COPY_NAME) == before
+    migration = Migration(record.orders, record.answers)
     # Rows that opening changes have times and log indexes that differ from run to run.
     for place, untouched in lasting_rows(release, before).items():
+        migration.change_rows(place[1], untouched, before.get((place[0], "orders"), []))
         if place[1] not in CHANGED_BY_OPENING:
             today = [row.items() for row in opened[place]]
             for row in untouched:
@@ -195,7 +200,7 @@ def test_postgresql_database(
         record = install(shop, stored / "postgresql")
         shop.start()
 
-        record.verify(shop)
+        verify_around_migration(shop, record)
         continue_trading(shop, record)
 
         shop.cluster.stop()
@@ -220,10 +225,19 @@ def test_backup(kind: str, stored: Path, empty_shop: Shop) -> None:
     shop.start()
     record.log_in(shop)
 
-    record.verify(shop, restored=True)
+    verify_around_migration(shop, record, restored=True)
     finish_orders(shop, record)
 
     shop.cluster.stop()
+
+
+def verify_around_migration(
+    shop: Shop, record: Record, *, restored: bool = False
+) -> None:
+    """Check the recorded responses before the orders are migrated, and afterwards."""
+    record.verify(shop, restored=restored)
+    shop.migrate_orders()
+    record.verify(shop, restored=restored)
 
 
 def continue_trading(shop: Shop, record: Record) -> None:
