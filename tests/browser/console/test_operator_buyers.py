@@ -208,12 +208,16 @@ def test_a_request_for_data_covers_guests_orders_and_ticked_accounts(browsers, s
     search(page, email)
     expect(page.get_by_role("heading", level=1)).to_have_text(stranger)
 
+    call("change_account", {"user": own, "email": email})
+    assigned = shop.create_account("assigned")
+    sell(shop, "Somebody", email, user=assigned)
     as_guest, unpaid = sell(shop, "Nora Berg", email), check_out(shop, own, email)
     page.get_by_role("link", name="All orders and data of this address").click()
     page.get_by_role("button", name="Download data").click()
     modal = dialog(page, "Download the data")
     expect(modal.get_by_label(own)).to_be_checked()
     expect(modal.get_by_label(stranger)).not_to_be_checked()
+    expect(modal.get_by_label(assigned)).not_to_be_checked()
     with page.expect_download() as download:
         modal.get_by_role("button", name="Download").click()
     data = json.loads(download.value.path().read_text())
@@ -229,7 +233,7 @@ def test_a_request_for_data_covers_guests_orders_and_ticked_accounts(browsers, s
     expect_to_fit(page)
     modal.get_by_role("button", name="Erase data").click()
     expect(modal).to_contain_text(f"Still open: order {unpaid['number']}.")
-    expect(modal).to_contain_text("Already erased: the details in the guest orders.")
+    expect(modal).to_contain_text("Already erased: the personal data in orders placed")
     call("cancel_order", {"order": unpaid["id"]})
     modal.get_by_role("button", name="Erase data").click()
 

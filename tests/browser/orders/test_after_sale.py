@@ -479,7 +479,10 @@ def test_refunding_an_exchanged_unit_restocks_it_once(visit, shop):
     check_accessibility(page)
     confirm(refund, "Refund")
 
-    expect(related(page)).to_contain_text("(cancelled)")
+    expect(related(page)).to_contain_text("(cancelled or returned)")
+    expect(page.get_by_role("region", name="Refunds")).to_contain_text(
+        "already restocked"
+    )
     assert stocks(shop) == (18, 20)
     assert [each["amount"] for each in fetch_order(shop, original)["refunds"]] == [1800]
     assert "exchange_problem" not in fetch_order(shop, free)
@@ -533,7 +536,7 @@ def test_refunding_an_original_offers_to_cancel_its_exchange(visit, shop):
     check_accessibility(page)
     confirm(offer, "Cancel order")
 
-    expect(related(page)).to_contain_text("(cancelled)")
+    expect(related(page)).to_contain_text("(cancelled or returned)")
     expect(page.get_by_text("both goods and a refund")).to_have_count(0)
     assert stocks(shop) == (20, 20)
 

@@ -217,7 +217,7 @@ def test_download_and_erase_a_guests_data(browsers, shop):
     shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
     confirm(modal, "Erase data")
 
-    expect(page.locator("#view")).to_contain_text("Erased: the details in the guest")
+    expect(page.locator("#view")).to_contain_text("Erased: the personal data in")
     erased = fetch_order(shop, order)
     assert "contact" not in erased
     assert [each["what"] for each in erased["changes"]] == ["paid", "noted", "shipped"]

@@ -79,14 +79,20 @@ def test_erasure_names_only_the_unpaid_orders_that_it_covers(browsers, shop):
     pay(shop, ship_to_guest(shop, email))
     of_account = ship_to_account(shop, shop.create_account(), email)
     ship_to_guest(shop, "other@example.org")
+    unshipped = {
+        **ON_DELIVERY,
+        "lines": [LAMP],
+        "contact": {"name": "Ann", "email": email},
+    }
+    shop.operator.call("create_order", unshipped)
     order = ship_to_guest(shop, email)
     page = open_order(browsers, shop, order)
     page.get_by_role("link", name="View customer").click()
 
     modal = open_erasure(page)
-    expect(modal.get_by_text(debt(of_account))).to_be_visible()
-    modal.get_by_role("checkbox").uncheck()
     expect(modal.get_by_text(debt(of_account))).to_be_hidden()
+    modal.get_by_role("checkbox").check()
+    expect(modal.get_by_text(debt(of_account))).to_be_visible()
     expect(modal.get_by_text(debt(order))).to_be_visible()
 
 

@@ -516,6 +516,7 @@ def test_the_replacement_of_an_unpaid_order_adopts_its_addition(visit, shop):
     expect(page.get_by_text("Addition to")).to_contain_text(
         f"order {successor['number']}"
     )
+    expect(page.get_by_text("Copy of")).to_have_count(0)
 
 
 def test_the_customers_page_shows_the_additions(browsers, shop, smtp):
@@ -621,6 +622,13 @@ def test_three_orders_ship_with_one_tracking_number(visit, shop):
     assert {(each["delivery"], each["tracking"]) for each in shipped} == {
         ("shipped", "DHL-1")
     }
+
+    click_action(page, "Edit tracking")
+    modal = dialog(page, "Tracking for order")
+    expect(modal).to_contain_text(f"also applies to order {order['number']}")
+    modal.get_by_label("Tracking number").fill("DHL-2")
+    confirm(modal, "Save")
+    expect(page.locator(".change-what").first).to_have_text("Tracking edited")
 
 
 def test_the_ship_dialog_names_the_amount_to_collect_for_an_addition(visit, shop):

@@ -141,6 +141,33 @@ def test_the_account_that_staff_pick_sees_the_order_but_cannot_cancel(browsers, 
     expect(page.get_by_text("To change this order, contact the shop.")).to_be_visible()
 
 
+def test_new_order_on_a_customers_page_offers_her_account(browsers, shop):
+    user, email = shop.create_account(), "regular@example.org"
+    shop.operator.call("change_account", {"user": user, "email": email})
+    staff = open_page(browsers, shop, f"people/{user}", 360)
+    box = staff.get_by_label(f"Add the order to the account {user}")
+    expect(staff.get_by_role("link", name="New order")).to_be_visible()
+    expect_to_fit(staff)
+    staff.get_by_role("link", name="New order").click()
+    expect(box).to_be_checked()
+    expect(staff.get_by_label("Add a product").first).to_be_focused()
+    staff.keyboard.type("A\n")
+    staff.get_by_label("Name", exact=True).first.fill("Robin")
+    staff.get_by_role("button", name="Create order · ").click()
+
+    staff.get_by_role("link", name="View customer").click()
+    staff.get_by_role("link", name="New order").click()
+    expect(box).to_be_visible()
+    expect(box).to_be_checked()
+
+    shop.operator.call("change_account", {"user": user, "email": "new@example.org"})
+    order_as_guest(browsers.page(), "new@example.org")
+    staff.goto("/operator#buyers/new@example.org")
+    staff.get_by_role("link", name="New order").click()
+    expect(box).to_be_visible()
+    expect(box).not_to_be_checked()
+
+
 def test_typing_over_the_accounts_address_unticks_the_account(browsers, shop):
     user = shop.create_account()
     shop.operator.call("change_account", {"user": user, "email": "kim@example.org"})
@@ -192,10 +219,20 @@ def test_an_unticked_account_keeps_its_order_on_another_shard(browsers, shop):
 
     page.get_by_role("button", name="Erase data").click()
     modal = dialog(page, "Erase the data")
-    expect(modal.get_by_label(user)).to_be_checked()
-    modal.get_by_label(user).uncheck()
+    expect(modal.get_by_label(user)).not_to_be_checked()
+    expect(modal).not_to_contain_text("as a guest")
     modal.get_by_label("Type the email address").fill(email)
     modal.get_by_role("button", name="Erase data").click()
 
     expect(page.locator("#view .notice")).to_contain_text("No order or account was")
     assert call("get_order", {"order": order["id"]})["contact"]["email"] == email
+
+    page.goto(f"/operator#orders/{order['id']}")
+    expect(page.get_by_role("region", name="Customer")).to_contain_text(
+        f"Account {user}"
+    )
+    expect(page.get_by_role("region", name="History")).to_contain_text(user)
+    page.get_by_role("button", name="Correct details").click()
+    expect(dialog(page, "Correct order")).to_contain_text(
+        "leaves the customer's account"
+    )

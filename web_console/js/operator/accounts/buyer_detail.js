@@ -12,7 +12,8 @@ import { backLink, tile } from "../widgets/sections.js";
 import { findBuyers } from "./buyer_api.js";
 import { formatSpent, INCOMPLETE } from "./buyer_list.js";
 import { ORDERS_MAX, ordersSection } from "./customer_detail.js";
-import { accountsWith, dataButtons, findOwners } from "./personal_data.js";
+import { accountsWith, findOwners } from "./owners.js";
+import { dataButtons } from "./personal_data.js";
 
 /** The view of one buyer. It calls `retitle()` once it knows the buyer's name. */
 export class BuyerDetail {

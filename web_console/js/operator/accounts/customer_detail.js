@@ -17,6 +17,7 @@ import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
+import { getAccount } from "./owners.js";
 
 export const ORDERS_MAX = 20;
 
@@ -55,7 +56,7 @@ export class CustomerDetail {
       );
     await attempt(async () => {
       await this.shop.ready;
-      this.#show(await api("GET", `/account?${new URLSearchParams({ user: this.user })}`));
+      this.#show(await getAccount(this.user));
     }, showError);
   }
 
@@ -74,6 +75,7 @@ export class CustomerDetail {
     // Staff change their own account as customers do, with their current password.
     const isOwn = user === this.account.user;
     const seesOrders = this.account.hasPermission("orders");
+    const newOrderUrl = `#new-order?${new URLSearchParams({ user })}`;
     setChildren(
       this.menu.list,
       !isOwn && button("Change email …", () => this.#changeEmail(email)),
@@ -88,6 +90,7 @@ export class CustomerDetail {
     );
     setChildren(
       this.actions,
+      seesOrders && h("a", { class: "button primary", href: newOrderUrl }, "New order"),
       isOwn
         ? h("a", { class: "button", href: "/#/account" }, "Change your password or email")
         : button("Reset password …", () => this.#createResetLink()),

@@ -12,7 +12,7 @@ import { attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField, section, table } from "../widgets/sections.js";
 import { findBuyers } from "./buyer_api.js";
 import { buyerList } from "./buyer_list.js";
-import { accountsWith } from "./personal_data.js";
+import { accountsWith } from "./owners.js";
 
 const ORDERS_MAX = 100; // The number of orders that a customer search looks through.
 

@@ -1,25 +1,24 @@
 // @ts-check
 // The dialogs in which staff download and erase the data that belongs to an email address.
 
-import { ALIAS_PREFIX } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { isolateText } from "../../lib/format.js";
-import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
+import { EMAIL_INPUT } from "../../lib/input.js";
 import { buttonPair, loadAccountData, loadData, saveData } from "../orders/data_files.js";
 import { loadDebtWarning } from "../orders/debt_warning.js";
-import { findNewestOrders, getOrder } from "../orders/order_api.js";
+import { getOrder } from "../orders/order_api.js";
 import { isGuest, listOrders } from "../orders/order_labels.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { Submission } from "../widgets/requests.js";
 import { formatList } from "../widgets/words.js";
-import { findBuyers } from "./buyer_api.js";
+import { findUsersOf, isSameAddress } from "./owners.js";
 
 /**
  * @typedef {object} Person
  * @property {string} email
- * @property {boolean} hasGuestOrders
+ * @property {string[]} guests the guests who have orders with the address
  * @property {CheckboxField[]} accounts a box for each account, named after it
  */
 
@@ -46,59 +45,25 @@ export function dataButtons(email, onErased) {
   return h("div", {}, problem, h("div", { class: "row-s" }, buttons));
 }
 
-/**
- * Return the usernames of the accounts that have an address as their own.
- *
- * @param {Api.FoundAccount[]} found the accounts that a search for the address has found
- * @param {string} email
- */
-export function accountsWith(found, email) {
-  return found.filter((each) => isSameAddress(each.email ?? "", email)).map(({ user }) => user);
-}
-
-/** Resolve to the owners of some orders. An account has its username there, and not its alias. */
-export function findOwners(/** @type {Api.Order[]} */ orders) {
-  const users = new Set(orders.flatMap(({ user }) => user ?? []));
-  return Promise.all([...users].map(resolveAlias));
-}
-
-/** @returns {Promise<string>} */
-async function resolveAlias(/** @type {string} */ user) {
-  if (!user.startsWith(ALIAS_PREFIX)) return user;
-  try {
-    return (await api("GET", `/account?${new URLSearchParams({ user })}`)).user;
-  } catch (error) {
-    if (error.code !== "not_found") throw error;
-    return user; // The account is gone, so its orders count as a guest's.
-  }
-}
-
-function isSameAddress(/** @type {string} */ one, /** @type {string} */ other) {
-  return normaliseEmail(one).toLowerCase() === normaliseEmail(other).toLowerCase();
-}
-
 /** @returns {Promise<Person>} */
 async function findPerson(/** @type {string} */ email) {
-  const [found, orders] = await Promise.all([
-    findBuyers({ text: email }),
-    findNewestOrders({ buyer: email }, Infinity),
-  ]);
-  const buyers = await findOwners(orders);
-  const holders = accountsWith(found.accounts, email);
-  const users = new Set([...buyers.filter((user) => !isGuest(user)), ...holders]);
+  const { owners, holders } = await findUsersOf(email);
+  const users = new Set([...owners.filter((user) => !isGuest(user)), ...holders]);
   const accounts = [...users].map((user) => {
-    const checked = buyers.includes(user);
-    const hint = describeAccount(checked, holders.includes(user));
+    const [hasOrders, hasAddress] = [owners.includes(user), holders.includes(user)];
+    // Neither is enough alone. An account can also get somebody else's order from its private link.
+    const checked = hasOrders && hasAddress;
+    const hint = describeAccount(hasOrders, hasAddress);
     return new CheckboxField(user, isolateText(user), { checked, hint });
   });
-  return { email, hasGuestOrders: buyers.some(isGuest), accounts };
+  return { email, guests: owners.filter(isGuest), accounts };
 }
 
-function describeAccount(/** @type {boolean} */ hasOrdered, /** @type {boolean} */ hasAddress) {
-  if (!hasOrdered)
-    return "It has this address, but has not ordered with it. Anybody can enter any address.";
-  if (hasAddress) return "It has this address, and has ordered with it.";
-  return "It has ordered with this address, but does not have it as its own. Check whose it is.";
+function describeAccount(/** @type {boolean} */ hasOrders, /** @type {boolean} */ hasAddress) {
+  if (!hasOrders)
+    return "It has this address, but no order with it. Anybody can enter any address.";
+  if (hasAddress) return "It has this address, and has orders with it.";
+  return "It has orders with this address, but not the address itself. It may be somebody else's.";
 }
 
 function tickedUsers(/** @type {Person} */ { accounts }) {
@@ -114,15 +79,28 @@ function accountChoice(/** @type {Person} */ { accounts }, /** @type {string} */
   );
 }
 
+/** Name the orders that a download or an erasure covers, or return null if there can be none. */
+function describeOrders(/** @type {Person} */ { guests, accounts }) {
+  const kinds = [
+    ...(guests.length > 0 ? ["the orders placed as a guest"] : []),
+    ...(accounts.length > 0 ? ["the ticked accounts' orders"] : []),
+  ];
+  return kinds.length > 0 ? formatList(kinds) : null;
+}
+
 function confirmDownload(/** @type {Person} */ person) {
   const { email } = person;
+  const orders = describeOrders(person);
+  const contents = orders
+    ? `The file has ${orders}, with their invoices, credit notes, withdrawals and product ` +
+      "reviews, but without staff notes."
+    : "This address has no orders. The file has any other records of it, such as withdrawals.";
   openFormDialog({
     title: `Download the data of ${isolateText(email)}?`,
     description:
-      "The file has the orders that were placed as a guest, with their invoices, credit notes, " +
-      "withdrawals and product reviews, but without staff notes. Send it only to this email " +
-      "address, because the person who asked may be somebody else.",
-    content: accountChoice(person, "Also include these accounts"),
+      `${contents} Send it only to this email address, because the person who asked may be ` +
+      "somebody else.",
+    content: accountChoice(person, "Include these accounts"),
     confirmLabel: "Download",
     send: async () => ({
       ...(await loadData("/guests/export", { email })),
@@ -148,14 +126,14 @@ async function confirmErasure(person, onErased) {
   openFormDialog({
     title: `Erase the data of ${isolateText(email)}?`,
     notice: await loadDebtWarnings(person),
-    description:
-      "This cannot be undone. Names, addresses, personal texts, staff notes and typed payment " +
-      "references are removed from all orders that were placed as a guest, and their private " +
-      `links stop working. Their product reviews are erased too, within a minute. ${KEPT} The ` +
-      "address also leaves the list of unsubscribed addresses, so remove it from your newsletter " +
-      "first.",
+    description: "This cannot be undone.",
     fields: [typed],
-    content: [accountChoice(person, "Also delete these accounts"), typed.element, progress],
+    content: [
+      listEffects(person),
+      accountChoice(person, "Delete these accounts"),
+      typed.element,
+      progress,
+    ],
     confirmLabel: "Erase data",
     danger: true,
     cancelLabel: "Keep data",
@@ -174,8 +152,23 @@ async function confirmErasure(person, onErased) {
   });
 }
 
+/** Create the list of what an erasure does. */
+function listEffects(/** @type {Person} */ person) {
+  const orders = describeOrders(person);
+  const effects = [
+    orders &&
+      "Names, addresses, personal texts, staff notes and typed payment references are removed " +
+        `from ${orders}.`,
+    orders && "Their private links stop working, and their reviews are erased within a minute.",
+    KEPT,
+    "The address leaves the list of unsubscribed addresses, so remove it from your newsletter first.",
+  ];
+  const items = effects.map((text) => text && h("li", {}, text));
+  return h("ul", { class: "stack-s muted" }, items);
+}
+
 /** Resolve to the warnings about debts. An account's is shown while its box is ticked. */
-function loadDebtWarnings(/** @type {Person} */ { email, accounts }) {
+function loadDebtWarnings(/** @type {Person} */ { email, guests, accounts }) {
   const ofAccounts = accounts.map(async ({ name, input }) => {
     const warning = await loadDebtWarning({ user: name });
     if (!warning) return null;
@@ -183,7 +176,7 @@ function loadDebtWarnings(/** @type {Person} */ { email, accounts }) {
     input.addEventListener("change", () => element.toggleAttribute("hidden", !input.checked));
     return element;
   });
-  const ofGuests = loadDebtWarning({ buyer: email }, ({ user }) => isGuest(user));
+  const ofGuests = loadDebtWarning({ buyer: email }, ({ user }) => guests.includes(user ?? ""));
   return Promise.all([ofGuests, ...ofAccounts]);
 }
 
@@ -203,7 +196,7 @@ class Erasure {
     const body = { email: this.#person.email };
     const { erased } = await api("POST", "/guests/erase", { body }).catch(nameOpenOrders);
     // The response to an earlier attempt may have been lost.
-    this.#hasErasedGuests ||= erased > 0 || this.#person.hasGuestOrders;
+    this.#hasErasedGuests ||= erased > 0 || this.#person.guests.length > 0;
     for (const user of tickedUsers(this.#person)) {
       if (this.#deleted.has(user)) continue;
       await api("DELETE", "/account", { body: { user } }).catch((error) =>
@@ -215,7 +208,7 @@ class Erasure {
 
   /** The things that have been erased, in words. */
   get erased() {
-    const guests = this.#hasErasedGuests ? ["the details in the guest orders"] : [];
+    const guests = this.#hasErasedGuests ? ["the personal data in orders placed as a guest"] : [];
     return [...guests, ...[...this.#deleted].map(nameAccount)];
   }
 
@@ -236,7 +229,7 @@ class Erasure {
 }
 
 function nameAccount(/** @type {string} */ user) {
-  return `the account ${isolateText(user)} with the details in its orders`;
+  return `the account ${isolateText(user)} with the personal data in its orders`;
 }
 
 /**

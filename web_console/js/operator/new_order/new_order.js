@@ -26,8 +26,8 @@ import { Scanner } from "./scanner.js";
 let lastSale = null;
 
 /**
- * The view for `#new-order`, which takes `?buyer=EMAIL`, `?copy=ORDER_ID[&lines=JSON]` or
- * `?add=ORDER_ID[&lines=JSON]`.
+ * The view for `#new-order`, which takes `?buyer=EMAIL`, `?user=USERNAME`,
+ * `?copy=ORDER_ID[&lines=JSON]` or `?add=ORDER_ID[&lines=JSON]`.
  */
 export class NewOrder {
   title = "New order";
@@ -66,6 +66,7 @@ export class NewOrder {
       else if (query.has("copy")) await form.copy.load(query);
       else if (query.has("add")) await form.addition.load(query);
       else if (query.has("buyer")) await form.buyer.showBuyer(query.get("buyer") ?? "");
+      else if (query.has("user")) await form.buyer.showAccount(query.get("user") ?? "");
       this.#show(form, sale);
     }, showReadErrorIn(this.element));
   }

@@ -8,8 +8,10 @@ import { plural } from "../../lib/format.js";
 import { EMAIL_INPUT } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { findBuyers } from "../accounts/buyer_api.js";
+import { findUsersOf, getAccount } from "../accounts/owners.js";
 import { findOrders } from "../orders/order_api.js";
 import { addressFields } from "../orders/order_corrections.js";
+import { isGuest } from "../orders/order_labels.js";
 import { combobox } from "../widgets/combobox.js";
 import { fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { CheckboxField, TextField } from "../widgets/form_dialog.js";
@@ -103,6 +105,16 @@ export function buyerFields(/** @type {Context} */ context) {
     reportEdit(name.element);
   }
 
+  /** Fill in an address's buyer, and offer an account that has some of the buyer's orders. */
+  async function showBuyer(/** @type {string} */ email) {
+    const [{ owners, holders }] = await Promise.all([findUsersOf(email), pick({ email })]);
+    const users = owners.filter((user) => !isGuest(user));
+    const holder = users.find((user) => holders.includes(user));
+    owner.show(holder ?? users[0]);
+    // Anybody can order with any address, so the account may be a stranger's if it shares this one.
+    if (!holder || owners.length > 1) owner.untick();
+  }
+
   return {
     fields: [name, email, phone, notify, note, vatId, ...billing.fields, ...address.fields],
     content: [search.element, owner.element, fieldRow(name, email, phone), notify.element, more],
@@ -114,7 +126,8 @@ export function buyerFields(/** @type {Context} */ context) {
       drawNotify();
     },
     show,
-    showBuyer: (/** @type {string} */ email) => pick({ email }),
+    showBuyer,
+    showAccount: async (/** @type {string} */ user) => pick(await getAccount(user)),
   };
 }
 

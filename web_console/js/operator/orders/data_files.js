@@ -1,5 +1,6 @@
 // The buttons for a customer's personal data, and the file in which staff download it.
 
+import { personalDetails } from "../../lib/account_data.js";
 import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 
@@ -29,7 +30,7 @@ export async function loadData(path, body) {
 export async function loadAccountData(user) {
   const { unsubscribes, ...data } = await loadData("/account/export", { user });
   const byAddress = new Map(unsubscribes.map((record) => [record.email, record]));
-  return { ...data, unsubscribes: [...byAddress.values()] };
+  return { ...data, account: personalDetails(data.account), unsubscribes: [...byAddress.values()] };
 }
 
 /** Have the browser save an export as a JSON file. */

@@ -10,8 +10,9 @@ import { orderName } from "./order_labels.js";
 
 const ADVICE = "Collect the money first. Afterwards, only an invoice can tell you who owes it.";
 
-/** Create the warning that names some unpaid orders, or return null if there are none. */
-export function debtWarning(/** @type {Api.Order[]} */ orders) {
+/** Create the warning that names the shipped ones of some unpaid orders, or return null. */
+export function debtWarning(/** @type {Api.Order[]} */ unpaid) {
+  const orders = unpaid.filter(({ delivery }) => delivery === "shipped");
   if (orders.length === 0) return null;
   const debts = orders.map(
     (order) => `${formatMoney(order.total, order)} for order ${orderName(order)}`,

@@ -9,7 +9,7 @@ import { warningNotice } from "../widgets/error_notice.js";
 import { attempt } from "../widgets/requests.js";
 import { todoRow } from "../widgets/todo.js";
 import { findOrders } from "./order_api.js";
-import { exchangesOf, orderName } from "./order_labels.js";
+import { exchangesOf, listOrders, orderName } from "./order_labels.js";
 import { extraAmountOf } from "./refund_amounts.js";
 
 const PROBLEMS_LISTED_MAX = 20;
@@ -52,7 +52,9 @@ export function areAllOwed({ unit_counts: counts = [] }, units) {
 export function copiesNotice(order, original) {
   const copies = order.copies ?? [];
   const rows = copies.map((copy) => {
-    const link = [orderLink(copy), copy.status !== "placed" && ` (${copy.status})`];
+    // A returned order has the status "cancelled" too, and the list does not tell them apart.
+    const status = copy.status === "cancelled" ? "cancelled or returned" : copy.status;
+    const link = [orderLink(copy), status !== "placed" && ` (${status})`];
     if (copy.returned) return [`${listUnits(copy.returned, order.lines)} exchanged in `, link];
     if (copy.ships_with) return ["Items were added in ", link];
     return [copy.replaces ? "Replaced by " : "Copied to ", link];
@@ -62,7 +64,8 @@ export function copiesNotice(order, original) {
   rows.push(...others.map((addition) => ["Items were added in ", orderLink(addition)]));
   const { copied_from: id, replaces, returned, ships_with: isAddition } = order.staff_entry ?? {};
   const firstId = order.added_to ?? (isAddition && id);
-  if (id && id !== firstId) {
+  const isAdopted = isAddition && !replaces && id !== firstId;
+  if (id && id !== firstId && !isAdopted) {
     const link = original ? orderLink(original) : orderLink({ id }, "an earlier order");
     if (returned) rows.unshift([`Exchange for ${listUnits(returned, original?.lines)} of `, link]);
     else rows.unshift([replaces ? "Replaces " : "Copy of ", link]);
@@ -79,6 +82,12 @@ export function copiesNotice(order, original) {
     items,
   );
   return rows.length > 0 && h("div", { class: "notice accent" }, icon("info"), h("div", {}, list));
+}
+
+/** Name the orders that follow an order's corrections and tracking number, or return null. */
+export function nameLinkedOrders(/** @type {Api.Order} */ { addition_to: first, additions = [] }) {
+  if (first) return `order ${first} and any other additions`;
+  return additions.length > 0 ? listOrders(additions) : null;
 }
 
 /** Return whether an order is either of the two orders of an exchange. */

@@ -3,6 +3,7 @@
 
 import {
   ADDRESS_FIELD_CHARACTERS_MAX,
+  ALIAS_PREFIX,
   CONTACT_CHARACTERS_MAX,
   CONTACT_FIELDS,
   GUEST_PREFIX,
@@ -21,7 +22,8 @@ import { SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { loadCountries } from "../widgets/place_fields.js";
 import { updateOrder } from "./order_api.js";
-import { isPickup, orderName } from "./order_labels.js";
+import { nameLinkedOrders } from "./order_copies.js";
+import { isGuest, isPickup, orderName } from "./order_labels.js";
 
 const ADDRESS_LABELS = {
   name: "Name",
@@ -253,8 +255,13 @@ async function correct(order, shop, done) {
   });
   const fields = [...address, ...contact, hasBilling, ...billing, vatId];
   const shown = Object.fromEntries(fields.map(({ name, value }) => [name, value]));
+  const linked = nameLinkedOrders(order);
   openFormDialog({
     title: `Correct order ${orderName(order)}`,
+    description:
+      linked &&
+      `The corrections also apply to ${linked}, wherever the details were the same. A shipped ` +
+        "order there keeps its shipping address.",
     notice:
       order.delivery === "shipped" &&
       !isPickup(order) &&
@@ -301,12 +308,12 @@ function fixedPlace({ country, region }, countries) {
     { class: "hint" },
     h("strong", {}, h("bdi", {}, place)),
     " cannot be changed, because shipping and tax depend on it. To send the order elsewhere, " +
-      "cancel it and ask the customer to order again.",
+      "cancel it and change a copy.",
   );
 }
 
 /** Create fields for the contact. A structured address has the name and the address already. */
-function contactFields({ contact = {}, address, marketing_consent: consent }, shop) {
+function contactFields({ contact = {}, address, marketing_consent: consent, user }, shop) {
   const isRecipient = (name) => name === "name" || name === "address";
   const isUsed = (name) => name === "email" || contact[name] || shop.info?.ask?.includes(name);
   return Object.entries(CONTACT_FIELDS)
@@ -322,10 +329,21 @@ function contactFields({ contact = {}, address, marketing_consent: consent }, sh
             ...EMAIL_INPUT,
             hint:
               "A new address gets a new private link, and the old link stops working." +
+              describeRelease(user) +
               (consent ? " The marketing consent is removed." : ""),
           }),
         }),
     );
+}
+
+/** Say when a new email address takes an order out of its account, if it is in one. */
+function describeRelease(user) {
+  if (user?.startsWith(ALIAS_PREFIX)) return " The order also leaves the customer's account.";
+  if (!user || isGuest(user)) return "";
+  return (
+    " If staff or the customer added the order to the account, an address other than the " +
+    "account's takes it out again."
+  );
 }
 
 export function addressFields(argument, address, labels = ADDRESS_LABELS) {

@@ -13,6 +13,7 @@ import {
 } from "../../lib/format.js";
 import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
 import { trackingLink } from "../../lib/tracking_links.js";
+import { resolveAlias } from "../accounts/owners.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { createTextLabels, textList } from "../personal_text/line_texts.js";
 import { campaignLabel, nameLabel } from "../sources/source_labels.js";
@@ -68,6 +69,7 @@ export class OrderDetail {
   #shownSignature = "";
   #earlierWithdrawals = new Map(); // The panels of the purchase's earlier orders, by id.
   #thumbnails = new Map(); // By item.
+  #usernames = new Map(); // By the order's `user`, which may be an account's alias.
   #timer = 0;
   #submission = new Submission();
 
@@ -138,6 +140,7 @@ export class OrderDetail {
         this.#loadWithdrawals(order),
         this.mail.load(),
         this.#loadOriginal(order),
+        this.#loadUsername(order),
       ]);
     }, showError);
   }
@@ -167,8 +170,19 @@ export class OrderDetail {
     if (this.order) this.#show(this.order);
   }
 
+  async #loadUsername({ user }) {
+    if (!user || this.#usernames.has(user) || !this.account.hasPermission("customers")) return;
+    this.#usernames.set(user, await resolveAlias(user));
+    if (this.order) this.#show(this.order);
+  }
+
+  #ownerOf({ user }) {
+    return this.#usernames.get(user) ?? user;
+  }
+
   #show(order) {
-    const signature = JSON.stringify([order, this.original?.id]);
+    const owner = this.#ownerOf(order);
+    const signature = JSON.stringify([order, this.original?.id, owner]);
     if (signature === this.#shownSignature || !this.element.isConnected) return;
     this.#shownSignature = signature;
     if (!this.order) resumeExchange(requestName(order, this.account));
@@ -208,7 +222,7 @@ export class OrderDetail {
       this.#notes(order),
       this.#shipment(order),
       this.#payment(order),
-      card("history", "History", historyList(order, this.shop, this.original)),
+      card("history", "History", historyList(order, owner, this.shop, this.original)),
     );
     this.slips.show([order], this.account);
   }
@@ -435,7 +449,8 @@ export class OrderDetail {
   }
 
   #customer(order) {
-    const { contact = {}, user, billing_address: billing } = order;
+    const { contact = {}, billing_address: billing } = order;
+    const user = this.#ownerOf(order);
     const details = [
       ["Billing address", billing && `${billing.name}\n${order.billing_label}`],
       ["VAT ID", order.vat_id],
@@ -636,19 +651,27 @@ function describeWait(reason) {
 
 /** List the parts of a refund, for example "2 × Tea (restocked) · Shipping". */
 function describeRefund(order, refund) {
-  const { amount, lines, shipping, fee = 0, restock } = refund;
+  const { amount, lines, shipping, fee = 0 } = refund;
   if (lines.length === 0 && shipping === 0)
     return amount === order.total ? "The whole payment" : "Part of the payment";
   const extra = extraAmountOf(refund);
-  const restocked = { true: " (restocked)", false: " (not restocked)" }[restock] ?? "";
   return [
-    lines.length > 0 && listUnits(lines, order.lines) + restocked,
+    lines.length > 0 && listUnits(lines, order.lines) + describeRestock(order, refund),
     shipping > 0 && "Shipping",
     fee > 0 && `Return fee of ${formatMoney(fee, order)} kept`,
     extra > 0 && `Extra amount of ${formatMoney(extra, order)}`,
   ]
     .filter(Boolean)
     .join(" · ");
+}
+
+/** Say whether a refund's units are back in stock. Its `restock` leaves out exchanged units. */
+function describeRestock({ copies = [] }, { lines, restock }) {
+  if (restock !== false) return restock ? " (restocked)" : "";
+  const returned = copies.flatMap((copy) => (copy.restock_returned && copy.returned) || []);
+  return lines.some(({ item }) => returned.some((each) => each.item === item))
+    ? " (exchanged units were already restocked by the exchange)"
+    : " (not restocked)";
 }
 
 export function card(name, title, ...children) {

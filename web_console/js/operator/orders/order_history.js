@@ -12,6 +12,8 @@ import {
 } from "./order_labels.js";
 import { HOLD_TEXTS } from "./shipping_holds.js";
 
+const DELIVERY_CHANGES = ["open", "packed", "shipped", "returned"];
+
 /** @type {Record<string, string>} The labels of the changes that follow a linked order's. */
 const FOLLOWED_LABELS = {
   corrected: "Details corrected with a linked order",
@@ -22,18 +24,24 @@ const FOLLOWED_LABELS = {
 /**
  * Create the list of an order's changes, newest first.
  * @param {Api.Order} order
+ * @param {Api.Order["user"]} owner the order's `user`, or the username if that is an alias
  * @param {import("../widgets/shop.js").Shop} shop
  * @param {Api.Order} [original] the order from which staff copied it
  */
-export function historyList(order, shop, original) {
+export function historyList(order, owner, shop, original) {
   const { refunds = [], placed_at: placedAt, user } = order;
   const changes = order.changes ?? [];
   /** @type {Record<string, string>} */
   const labels = changeLabels(order);
   const furtherShipments = changes.filter(({ what }) => what === "shipped").slice(1);
+  const deliveries = changes.filter(({ what }) => DELIVERY_CHANGES.includes(what));
+  const edits = deliveries.filter(
+    ({ what }, index) => what === "shipped" && deliveries[index - 1]?.what === "shipped",
+  );
   const labelOf = (/** @type {Api.Change} */ change) => {
     const { what, refund: id, another_parcel: isAnotherParcel } = change;
     if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
+    if (edits.includes(change)) return "Tracking edited";
     if (change.source_removed) return "Source removed";
     if (change.followed) return FOLLOWED_LABELS[what] ?? labels[what] ?? what;
     if (what === "corrected" && change.by === user) return "Email address changed in the account";
@@ -79,7 +87,7 @@ export function historyList(order, shop, original) {
         entry(
           change.at,
           labelOf(change),
-          change.by && displayName(change.by),
+          change.by && displayName(change.by === user ? owner : change.by),
           describeNote(order, change),
           change.internal_note,
         ),
@@ -91,7 +99,7 @@ export function historyList(order, shop, original) {
           order.staff_entry.by,
           describeEntry(order, shop.info, original),
         )
-      : entry(placedAt, "Ordered", displayName(user), null),
+      : entry(placedAt, "Ordered", displayName(owner), null),
   );
 }
 

@@ -1,6 +1,6 @@
 // The labels for order statuses, the filters of the order list, and the URLs of customers' pages.
 
-import { GUEST_PREFIX } from "../../../generated/constants.js";
+import { ALIAS_PREFIX, GUEST_PREFIX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
 import { isOwnMethod } from "../../lib/own_method.js";
 import { distinctHolds, holdsOf, partnersOf, textsOf } from "./shipping_holds.js";
@@ -273,6 +273,7 @@ export function isGuest(user) {
 export function displayName(user) {
   // On its own, the prefix stands for a deleted account or an erased guest.
   if (!user || user === GUEST_PREFIX) return "Deleted customer";
+  if (user.startsWith(ALIAS_PREFIX)) return "Customer with an account";
   return isGuest(user) ? "Guest" : user;
 }
 

@@ -1,5 +1,6 @@
 // The account page: email address, password, sessions, data download and account deletion.
 
+import { personalDetails } from "../../lib/account_data.js";
 import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
 import { loadDocument } from "../../lib/documents.js";
@@ -252,7 +253,7 @@ function downloadSection({ user }) {
     gettext("Download"),
     gettext("Your data could not be downloaded."),
     async () => {
-      const account = await api("GET", "/account");
+      const account = personalDetails(await api("GET", "/account"));
       const orders = [];
       for (let next = ""; next !== null;) {
         const before = next && `&before=${encodeURIComponent(next)}`;

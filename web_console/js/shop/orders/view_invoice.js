@@ -106,6 +106,6 @@ function placeholder(doc) {
     : emptyState(
         "receipt",
         gettext("Document not found"),
-        gettext("Check that the link is complete."),
+        gettext("Use the complete link from the newest email about your order."),
       );
 }

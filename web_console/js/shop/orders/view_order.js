@@ -145,7 +145,7 @@ export function orderView(shop) {
                 "receipt",
                 gettext("Order not found"),
                 accessKey()
-                  ? gettext("Check that the link is complete.")
+                  ? gettext("Use the complete link from the newest email about your order.")
                   : gettext("This order is not in your account."),
                 linkButton("/#/orders", gettext("Your orders"), "primary"),
               ),

@@ -6,6 +6,7 @@ import { toast } from "../../../lib/toast.js";
 import { openFormDialog, TextField } from "../../widgets/form_dialog.js";
 import { capitalise } from "../../widgets/words.js";
 import { updateOrder } from "../order_api.js";
+import { nameLinkedOrders } from "../order_copies.js";
 import { listOrders, orderName } from "../order_labels.js";
 import { loadPartners, PartnerChoices } from "../order_partners.js";
 import { loadWithdrawalWarnings, openShippingDialog } from "../shipping_dialog.js";
@@ -102,8 +103,10 @@ async function confirmDelivery(order, delivery, status, { fields = [], ...form }
 
 /** @type {Run} */
 function editTracking(order, done) {
+  const linked = order.tracking && nameLinkedOrders(order);
   openFormDialog({
     title: `Tracking for order ${orderName(order)}`,
+    description: linked && `The change also applies to ${linked}, if the number is the same there.`,
     fields: trackingFields(order),
     confirmLabel: "Save",
     send: (values, options) =>
