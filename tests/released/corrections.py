@@ -91,12 +91,13 @@ INTENDED: Final[Sequence[Difference]] = [
         released="True",
         today="False",
     ),
-    # A successor, an exchange and an addition get the user of their original.
+    # Successors, exchanges, additions and same-address copies get the original's user.
     *(
-        Difference("*op@lb0> *", at, f"{{{guest}_guest}}", owner)
-        for at in ("ok.user", "ok.orders.0.user")
+        Difference("*", at, f"{{{guest}_guest}}", owner)
+        for at in ("ok.user", "ok.orders.0.user", "body.user", "body.orders.0.user")
         for guest, owner in (
             ("second", "ann"),
+            ("second", "{guest}"),
             ("second", "{first_guest}"),
             ("third", "ann"),
             ("free", "ann"),
@@ -119,11 +120,9 @@ INTENDED: Final[Sequence[Difference]] = [
         today="(missing)",
     ),
     # A customer's download leaves out the holds, which are meant for staff.
-    Difference(
-        request='*"call": "export_*',
-        at="ok.orders.*.shipping_holds",
-        released="*",
-        today="(missing)",
+    *(
+        Difference(request, "*.orders.*.shipping_holds", "*", "(missing)")
+        for request in ('*"call": "export_*', "curl -X POST /api/v1/*/export *")
     ),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
