@@ -119,6 +119,13 @@ INTENDED: Final[Sequence[Difference]] = [
         released="{'erased': 1}",
         today="(missing)",
     ),
+    # A password reset can name an email address instead of a username.
+    Difference(
+        request="curl /api/v1/openapi.json",
+        at="body.paths./api/v1/password-reset.post.needs",
+        released="['username']",
+        today="[]",
+    ),
     # A customer's download leaves out the holds, which are meant for staff.
     *(
         Difference(request, "*.orders.*.shipping_holds", "*", "(missing)")
