@@ -121,7 +121,7 @@ class CopiedOrders:
             self.call("create_account", login, session=None)
         session = self.call("login", login, session=None)["session"]
         self.call("add_to_cart", MUG, session=session)
-        contact = {"email": f"{user}@example.org"}
+        contact = {"email": f"{user}@example.{'net' if is_new else 'org'}"}
         args = {
             "address": POSTAL,
             "contact": contact,
