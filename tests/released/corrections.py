@@ -119,6 +119,13 @@ INTENDED: Final[Sequence[Difference]] = [
         released="{'erased': 1}",
         today="(missing)",
     ),
+    # Erasure replaces a typed payment reference with its fingerprint.
+    *(
+        Difference(
+            'op@lb0> {"id": 31, "call": "get_order"*', at, "transfer", "erased-*"
+        )
+        for at in ("ok.payment.reference", "ok.changes.2.note")
+    ),
     # A password reset can name an email address instead of a username.
     Difference(
         request="curl /api/v1/openapi.json",
