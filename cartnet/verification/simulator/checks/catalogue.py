@@ -181,6 +181,9 @@ def outdated_search(cluster: SimulatedCluster, client: GroupClient) -> str | Non
         if each["stock"]:
             variants[product(each)].append((each["price"], each["id"]))
     expected = sorted(min(each) for each in variants.values())
+    # Among a product's equally cheap variants, the owner's order decides, not the id.
+    lowest = {v: min(each) for each in variants.values() for v in each}
+    stands_for = {v: first for v, first in lowest.items() if v[0] == first[0]}
     args = {"in_stock": True, "sort": "price"}
     for name in cluster.topology.inventory.names:
         try:
@@ -190,7 +193,8 @@ def outdated_search(cluster: SimulatedCluster, client: GroupClient) -> str | Non
         except ApiError as error:
             return f"{name}: {error}"
         page = msgspec.json.decode(raw)
-        found = [(each["price"], each["id"]) for each in page["items"]]
+        shown = [(each["price"], each["id"]) for each in page["items"]]
+        found = [stands_for.get(each, each) for each in shown]
         # Among equal prices, a group's position does not follow its variants' ids.
         is_sorted = all(
             one == other or (has_groups and one[0] == other[0])
