@@ -139,9 +139,7 @@ class Clerk(WorkloadClient):
         random, number = self.random, next(self._numbers)
         match random.randrange(5):
             case 0 | 1 if order.get("payment", {}).get("refund") == "due":
-                move = {"order": order["id"], "to": order["number"] + 1}
-                moved = await self.call(NAME, "move_payment", move)
-                self.tally.reached["a payment was moved"] += moved.outcome == "ok"
+                await self._move_payment(order)
             case 0 if order["status"] == "placed":
                 args = {"delivery": "shipped", "another_parcel": True}
                 for tracking in random.sample(TRACKING_NUMBERS, 2):
@@ -165,6 +163,19 @@ class Clerk(WorkloadClient):
                 await self.call(NAME, "release_order", own, key=self.new_key())
             case _:
                 await self._correct_concurrently(order, number)
+
+    async def _move_payment(self, order: dict[str, Any]) -> None:
+        """Move a due payment to a new paid copy, or else try the next order."""
+        to, args = order["number"] + 1, self._draw_order()
+        quote = await self.call(NAME, "quote_order", args)
+        if quote.outcome == "ok":
+            args["expected_total"] = quote.response["total"]
+            args |= {"copied_from": order["id"], "paid": {"by": "cash"}}
+            copy = await self.call(NAME, "create_order", args, key=self.new_key())
+            if copy.outcome == "ok":
+                to = copy.response["number"]
+        moved = await self.call(NAME, "move_payment", {"order": order["id"], "to": to})
+        self.tally.reached["a payment was moved"] += moved.outcome == "ok"
 
     async def _correct_text(self, order: dict[str, Any], number: int) -> None:
         """Replace or remove a line's texts. There may be too many for its units."""
