@@ -148,6 +148,11 @@ def _check_value(path: str, value: Any, field_type: Any) -> None:
         for name, field in fields.items():
             if field.required and name not in value:
                 raise _missing(f"{path}.{name}", field.type)
+        try:
+            msgspec.convert(value, field_type)
+        except msgspec.ValidationError as error:
+            # Each field is valid, so this is the struct's own check of them together.
+            raise _invalid(path, f"is invalid: {error}") from None
     elif isinstance(value, list) and (element := element_of(field_type)):
         for at, inner in enumerate(value):
             _check_value(f"{path}.{at}", inner, element)

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.base.errors import ApiError
+from cartnet.shop.api.decoder import ArgumentDecoder
 from cartnet.shop.catalogue import commands, rules, size
 from cartnet.shop.catalogue.commands import StagedItem
-from cartnet.shop.catalogue.details import ScheduledSale
+from cartnet.shop.catalogue.details import ItemChange, ScheduledSale
 from cartnet.shop.catalogue.sale_periods import SalePeriods
 from cartnet.shop.catalogue.sale_prices import is_reduced
 from cartnet.shop.machines import owner_notices
@@ -214,3 +216,11 @@ def test_removal_and_reset_drop_the_sale(shop: HatShop) -> None:
     shop.put("hat", 1000)
     wait(shop, 10)
     assert (shop.item("A").price, shop.prices()) == (100, REGULAR)
+
+
+def test_a_sale_that_ends_before_its_start_is_refused_with_that_reason() -> None:
+    dates = b'{"price": 5, "starts_at": 486, "ends_at": 299}'
+    line = b'{"item": "hat", "scheduled_sale": %s}' % dates
+    with pytest.raises(ApiError, match="ends_at must be later than") as refusal:
+        ArgumentDecoder("change_item", ItemChange, None).decode(line, trusted=False)
+    assert refusal.value.details == {"field": "scheduled_sale"}
