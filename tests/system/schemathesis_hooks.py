@@ -10,12 +10,26 @@ import jsonschema_rs
 import schemathesis
 
 
+def _has_impossible_sale(value: object) -> bool:
+    """Return whether a body has a sale with dates but no price, or no duration."""
+    if isinstance(value, list):
+        return any(map(_has_impossible_sale, value))
+    if not isinstance(value, dict):
+        return False
+    if isinstance(sale := value.get("scheduled_sale"), dict):
+        start, end = sale.get("starts_at"), sale.get("ends_at")
+        lacks_price = not sale.get("price") and (start, end) != (None, None)
+        return lacks_price or (end is not None and end <= (start or 0))
+    return any(map(_has_impossible_sale, value.values()))
+
+
 @schemathesis.hook
 def filter_case(context: schemathesis.HookContext, case: schemathesis.Case) -> bool:
-    """Discard a request that is meant to be valid, but whose path is not.
+    """Discard a request that is meant to be valid, but whose path or sale is not.
 
     Schemathesis percent-decodes a generated value before it encodes it. The valid id
-    ``a%ab`` then ends in U+FFFD, and the shop is right to refuse it.
+    ``a%ab`` then ends in U+FFFD, and the shop is right to refuse it. A schema
+    cannot compare a sale's fields with each other.
     """
     if case.meta is None or not case.meta.generation.mode.is_positive:
         return True
@@ -25,7 +39,7 @@ def filter_case(context: schemathesis.HookContext, case: schemathesis.Case) -> b
         is_encoded = schema.get("type") == "string" and "%" in str(value)
         if is_encoded and not jsonschema_rs.is_valid(schema, unquote(value)):
             return False
-    return True
+    return not _has_impossible_sale(case.body)
 
 
 @schemathesis.hook

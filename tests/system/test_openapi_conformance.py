@@ -55,7 +55,7 @@ include-operation-id = [
     "import_discounts", "change_password", "delete_account", "control_shard",
     "correct_order", "propose_settings", "upload_picture", "change_product_review",
     "import_product_reviews", "swap_items", "resend_confirmation", "get_overview",
-    "add_import_items", "request_reset",
+    "request_reset",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 
