@@ -174,7 +174,10 @@ def _check_replaced_files(
 def _backup_file(
     parsed: argparse.Namespace, configuration: Configuration
 ) -> Iterator[tuple[Path, list[str], LaterData]]:
-    """Yield the file to restore, notes on it, and the facts from later data."""
+    """Yield the file to restore, notes on it, and the facts from later data.
+
+    A rehearsal contacts nothing outside, so it reads only a bucket that it is given.
+    """
     from cartnet.tools.backup.later_data import LaterData
     from cartnet.tools.backup.order_numbers import list_later_backups
 
@@ -183,14 +186,16 @@ def _backup_file(
         from cartnet.tools.backup.data_folder import back_up_folder
 
         with back_up_folder(configuration, path, progress.show, progress.warn) as file:
-            _read_bucket(configuration, file, later)
+            if not parsed.rehearsal:
+                _read_bucket(configuration, file, later)
             yield file, [], later
         return
     if not is_bucket(parsed.file):
         for other in list_later_backups(path):
             with suppress(ToolError):
                 later.read(path, other, str(other))
-        _read_bucket(configuration, path, later)
+        if not parsed.rehearsal:
+            _read_bucket(configuration, path, later)
         yield path, [], later
         return
     from cartnet.tools.backup.file_writer import require_no_replica_files
