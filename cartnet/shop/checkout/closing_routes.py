@@ -51,7 +51,7 @@ class ClosingRoutes:
     ) -> Response[PlacedOrder]:
         if context.args.to_cart and self._settings.current.closed:
             order = await send(
-                self._routes.forwarder.group_of(context.request).call,
+                self._routes.forwarder.shard_of(context.request).call,
                 GET_ORDER(order=context.args.order),
                 session=context.request.session,
                 resend=True,

@@ -73,6 +73,8 @@ def test_unpaid_order_is_cancelled_but_not_changed(market):
     retried = market.ask("cancel_order", ada, order=moved, to_cart=True)
     assert retried["status"] == "cancelled"
     assert_closed(market.ask, "cancel_order", bob, order=kept, to_cart=True)
+    with pytest.raises(ApiError, match="the operator has no cart"):
+        market.ask("cancel_order", market.operator, order=kept, to_cart=True)
     assert market.ask("get_order", bob, order=kept)["status"] == "unpaid"
     assert market.ask("cancel_order", bob, order=kept)["status"] == "cancelled"
 
