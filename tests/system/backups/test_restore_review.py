@@ -21,7 +21,7 @@ def test_restore_and_copy(tmp_path: Path, server: Server, smtp) -> None:
     with temporary_cluster(tmp_path / "old", SMALL, extra=SHOP) as old:
         old.start_all()
         orders = place_orders(old, "bob@example.org")
-        run_tool(old, "backup", backup)
+        run_tool(old, "backup", "--without-credentials", backup)
         old.stop()
         run_tool(old, "copy", "--to", copied)
 
