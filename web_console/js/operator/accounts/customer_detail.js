@@ -7,6 +7,7 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
+import { getAccount } from "../orders/aliases.js";
 import { loadAccountData, saveData } from "../orders/data_files.js";
 import { loadDebtWarning, possibleDebtWarning } from "../orders/debt_warning.js";
 import { findOrders } from "../orders/order_api.js";
@@ -17,7 +18,6 @@ import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
-import { getAccount } from "./owners.js";
 
 export const ORDERS_MAX = 20;
 

@@ -13,7 +13,6 @@ import {
 } from "../../lib/format.js";
 import { labelledValues, paymentMethodName, totalParts } from "../../lib/invoice.js";
 import { trackingLink } from "../../lib/tracking_links.js";
-import { resolveAlias } from "../accounts/owners.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { createTextLabels, textList } from "../personal_text/line_texts.js";
 import { campaignLabel, nameLabel } from "../sources/source_labels.js";
@@ -21,6 +20,7 @@ import { errorNotice } from "../widgets/error_notice.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { orderWithdrawals } from "../withdrawals/withdrawals.js";
+import { resolveAlias } from "./aliases.js";
 import { requestName, resumeExchange } from "./exchanges/exchange_request.js";
 import { getOrder } from "./order_api.js";
 import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
