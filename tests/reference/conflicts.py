@@ -113,7 +113,7 @@ CAUSES: Final = (
     ),
     Cause(
         "erase_order",
-        "shop.customers.guest_handlers:_erase_order",
+        "shop.customers.guest_data:HAS_ACCOUNT",
         "The order belongs to an account",
     ),
     Cause(

@@ -16,6 +16,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.keyboard import press, type_text
 from tests.browser.operator_page import dialog, open_page
 from tests.system.clusters import temporary_cluster
 
@@ -117,7 +118,7 @@ def test_a_missing_shard_is_reported_and_stops_the_download(browsers, shop):
 def fill_new_order(browsers, shop, user):
     page = open_page(browsers, shop, "new-order", 360)
     expect(page.get_by_label("Add a product").first).to_be_focused()
-    page.keyboard.type("A\n")
+    type_text(page, "A\n")
     page.get_by_role("combobox", name="Find a customer").fill(user)
     page.get_by_role("option", name=user).click()
     expect(page.get_by_label(f"Add the order to the account {user}")).to_be_checked()
@@ -151,7 +152,7 @@ def test_new_order_on_a_customers_page_offers_her_account(browsers, shop):
     staff.get_by_role("link", name="New order").click()
     expect(box).to_be_checked()
     expect(staff.get_by_label("Add a product").first).to_be_focused()
-    staff.keyboard.type("A\n")
+    type_text(staff, "A\n")
     staff.get_by_label("Name", exact=True).first.fill("Robin")
     staff.get_by_role("button", name="Create order · ").click()
 
@@ -214,7 +215,7 @@ def test_an_unticked_account_keeps_its_order_on_another_shard(browsers, shop):
             pytest.fail("no guest was on another shard")
     page = open_page(browsers, shop, "people")
     page.get_by_label("Search").fill(email)
-    page.get_by_label("Search").press("Enter")
+    press(page.get_by_label("Search"), "Enter")
     page.get_by_role("link", name="Robin").first.click()
 
     page.get_by_role("button", name="Erase data").click()
