@@ -439,6 +439,7 @@ def test_a_scan_adds_its_item_from_every_control(browsers, shop, pace, end, is_p
     page.get_by_role("option", name=email).click()
     field(page, "Earlier addresses").select_option(index=1)
     expect(field(page, "Shipping method")).to_have_value("express")
+    field(page, "Shipping price").fill("14.90")  # Otherwise a scan prices it afresh.
     field(page, "Payment method").select_option("on_delivery")
     page.get_by_label("Paid now").set_checked(is_paid)
     page.get_by_label("Add a product").first.fill("left over")
