@@ -40,7 +40,7 @@ from cartnet.shop.orders.commands import (
 from cartnet.shop.orders.holds.flags import OrderFlagsRow
 from cartnet.shop.orders.holds.sync import sync
 from cartnet.shop.orders.move_to_cart import move_to_cart
-from cartnet.shop.orders.steps import planning
+from cartnet.shop.orders.steps import planner
 from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
     HoldRow,
@@ -170,13 +170,13 @@ def _mark(
     tables: Tables, index: int, now: int, order: OrderRow, command: MarkOrder
 ) -> CommandRejected | None:
     """Mark an order. If that only changes a tracking number, its relatives follow."""
-    if not planning.replaces_tracking(order, command):
+    if not planner.replaces_tracking(order, command):
         return fulfilment.mark(tables, now, order, command)
-    if rejection := planning.check_settled(tables, order):
+    if rejection := planner.check_settled(tables, order):
         return rejection
     if rejection := fulfilment.mark(tables, now, order, command):
         return rejection
-    planning.pass_on_tracking(tables, index, order, command)
+    planner.pass_on_tracking(tables, index, order, command)
     return None
 
 
@@ -184,12 +184,12 @@ def _correct(
     tables: Tables, index: int, now: int, order: OrderRow, command: CorrectOrder
 ) -> CommandRejected | None:
     """Correct an order, and make its relatives follow."""
-    if rejection := planning.check_settled(tables, order):
+    if rejection := planner.check_settled(tables, order):
         return rejection
     if rejection := corrections.correct(tables, now, order, command):
         return rejection
     corrected = orders.reload(tables, order)
-    planning.pass_on_correction(tables, index, order, corrected, command.by)
+    planner.pass_on_correction(tables, index, order, corrected, command.by)
     return None
 
 

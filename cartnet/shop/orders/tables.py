@@ -284,7 +284,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def is_linked(self) -> bool:
-        """Whether it is a copy of an order on its shard, or has had additions."""
+        """True if the order is a copy of one on its shard, or has had additions."""
         return self.copied_from is not None or self.additions is not None
 
     @property

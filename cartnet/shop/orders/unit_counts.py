@@ -67,7 +67,7 @@ class Exchange(NamedTuple):
 
     @property
     def is_undone(self) -> bool:
-        """Whether the customer gets or keeps nothing of the free order."""
+        """True if the customer gets or keeps nothing of the free order."""
         free = self.order
         is_gone = free.status == "cancelled" or free.delivery == "returned"
         return is_gone or not free.unrefunded_units()
@@ -141,7 +141,7 @@ class UnitCounts:
 
     @property
     def has_restocked_all(self) -> bool:
-        """Whether each exchange has put the sold units that it took back into stock."""
+        """True if each exchange has restocked the sold units that it took."""
         return all(each.entry.restock_returned for each in self.exchanges)
 
     def sold_share(self, lines: Iterable[RequestedLine]) -> tuple[RequestedLine, ...]:

@@ -25,7 +25,7 @@ from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import check_not_replaced, successors_of, with_copies
 from cartnet.shop.orders.fulfilment import PENDING
 from cartnet.shop.orders.results import StaffEntry
-from cartnet.shop.orders.steps.planning import check_settled
+from cartnet.shop.orders.steps.planner import check_settled
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.orders.unit_counts import count_if_exchanged
 from cartnet.shop.pricing.order_prices import decode_breakdown

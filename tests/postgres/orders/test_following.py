@@ -6,7 +6,7 @@ import pytest
 
 from tests.postgres.market import markets_on
 from tests.shop.books.bookshop import Bookshop
-from tests.shop.staff_orders.following import Following
+from tests.shop.staff_orders.linked_orders import Following
 
 
 class TestFollowing(Following):

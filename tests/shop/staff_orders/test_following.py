@@ -8,7 +8,7 @@ from cartnet.base import versions
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of
 from tests.shop.staff_orders.entries import MUG, cancel, link, reread
-from tests.shop.staff_orders.following import (
+from tests.shop.staff_orders.linked_orders import (
     MOVED,
     Following,
     add_to,

@@ -10,7 +10,7 @@ To add a kind of step, give it a struct in ``tables.py`` and a case in ``machine
 Read in this order::
 
     tables.py    the stored steps, and their kinds
-    planning.py  stores the steps that an order's change requires
+    planner.py   stores the steps that an order's change requires
     commands.py  the command that applies a step
     machine.py   the rule of that command
     runner.py    proposes those commands for a shard's handlers

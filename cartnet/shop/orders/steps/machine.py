@@ -19,7 +19,7 @@ from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CancelOrder
 from cartnet.shop.orders.fulfilment import cancel, previous_tracking
 from cartnet.shop.orders.results import ADOPTED
-from cartnet.shop.orders.steps import planning
+from cartnet.shop.orders.steps import planner
 from cartnet.shop.orders.steps.commands import CopiedContact, FollowOrder
 from cartnet.shop.orders.steps.tables import (
     CancelExchange,
@@ -95,7 +95,7 @@ def _is_outdated(
     return (
         copied is None
         or copied.replaces != contacts.digest(target.contact)
-        or copied.fields != planning.select_copyable(target, action.fields)
+        or copied.fields != planner.select_copyable(target, action.fields)
     )
 
 
@@ -103,7 +103,7 @@ def _replace_tracking(
     tables: Tables, now: int, target: OrderRow, action: ReplaceTracking, by: str | None
 ) -> None:
     """Replace the number without a mail. The source's mail covers the whole parcel."""
-    if planning.has_tracking(target, action.old):
+    if planner.has_tracking(target, action.old):
         tracking = action.new or previous_tracking(tables, target)
         tracked = replace(target, tracking=tracking)
         events.record(tables, now, tracked, "tracked", by, unmailed=True, followed=True)

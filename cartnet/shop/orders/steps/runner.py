@@ -16,7 +16,7 @@ from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.rules import parse_log_index
-from cartnet.shop.orders.steps import planning
+from cartnet.shop.orders.steps import planner
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.steps.commands import CopiedContact, FollowOrder
 from cartnet.shop.orders.steps.machine import is_ready
@@ -110,7 +110,7 @@ def _build_command(tables: Tables, step: OrderStepRow, access_key: str) -> Follo
     command = replace(command, order=target.order_id)
     if not isinstance(action, CopyContact):
         return command
-    fields = planning.select_copyable(target, action.fields)
+    fields = planner.select_copyable(target, action.fields)
     own, other = map(contacts.decode_stored, (target.contact, source.contact))
     contact = replace(own, **{name: getattr(other, name) for name in fields})
     if contact.email != own.email:

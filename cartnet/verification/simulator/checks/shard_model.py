@@ -12,11 +12,11 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification.simulator.checks.inventory_model import DAY_SECONDS
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.order_changes.exchanges import ExchangesModel
-from cartnet.verification.simulator.checks.order_changes.following import (
+from cartnet.verification.simulator.checks.order_changes.model import OrderChangesModel
+from cartnet.verification.simulator.checks.order_changes.steps import (
     FollowingModel,
     Snapshot,
 )
-from cartnet.verification.simulator.checks.order_changes.model import OrderChangesModel
 from cartnet.verification.simulator.checks.order_model import (
     OrderModel,
     Purchase,

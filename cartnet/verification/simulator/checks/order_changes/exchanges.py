@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any
 
-from cartnet.verification.simulator.checks.order_changes.following import StepModel
+from cartnet.verification.simulator.checks.order_changes.steps import StepModel
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.verification.price_model import Json
-    from cartnet.verification.simulator.checks.order_changes.following import (
+    from cartnet.verification.simulator.checks.order_changes.steps import (
         FollowingModel,
     )
     from cartnet.verification.simulator.checks.order_model import (
