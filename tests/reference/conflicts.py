@@ -78,6 +78,13 @@ CAUSES: Final = (
         "shop_closed",
     ),
     Cause(
+        "checkout",
+        "shop.pricing.declines:_ERRORS",
+        "The item `details.item` cannot be ordered before `details.available_from`."
+        " Then try again with a new key",
+        "not_yet_available",
+    ),
+    Cause(
         "checkout create_order",
         "shop.checkout.rejections:already_finished",
         "The checkout was interrupted, and has been undone. Try again with a new key",

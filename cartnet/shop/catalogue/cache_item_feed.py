@@ -42,12 +42,15 @@ class ItemsEvent(msgspec.Struct, omit_defaults=True):
 
     :ivar removed: The ids of items that do not exist, or that the subscriber may not
         see.
+    :ivar closed: The shop's setting ``closed``. An event has it when it is first known,
+        and after each change.
     """
 
     revision: int
     items: list[Item]
     removed: list[str]
     stale: bool = False
+    closed: bool | None = None
 
 
 class _ItemSubscription(FeedSubscription):

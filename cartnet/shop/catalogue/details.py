@@ -16,7 +16,7 @@ from msgspec import Meta
 from cartnet.base import versions
 from cartnet.replication.objects.layout import LAYOUTS, Since
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, annotated_fields
+from cartnet.shop.api.annotations import ClearedByZero, Logged, annotated_fields
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.field_types import (
     Category,
@@ -264,6 +264,9 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
     :ivar filter_values: Further values by which filters and searches find the item,
         such as ``["Colour:Red", "Colour:Blue"]``. The first colon ends the name. Unlike
         ``options``, they are no choice for the customer.
+    :ivar available_from: The time from which customers can order the item. Its page is
+        public before then. The shop clears the field once the time has come, so an item
+        that has it is still waiting.
     """
 
     category: Category | None = None
@@ -292,6 +295,9 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
     shipping_class: Label | None = None
     lead_days: LeadDays | None = None
     filter_values: FilterValues | None = None
+    available_from: (
+        Annotated[_SaleTime, Since(versions.V15), ClearedByZero()] | None
+    ) = None
 
     def __post_init__(self) -> None:
         paths = self.extra_categories
@@ -353,6 +359,7 @@ def plain_fields() -> list[tuple[str, Any, Any]]:
     types["expected_price"] = Annotated[int | None, Since(versions.V10)]
     types |= dict.fromkeys(SEO_FIELDS, Annotated[str | None, Since(versions.V14)])
     types["scheduled_sale"] = Annotated[ScheduledSale | None, Since(versions.V15)]
+    types["available_from"] = Annotated[int | None, Since(versions.V15)]
     fields = msgspec.structs.fields(ItemChange)
     return [(each.name, types[each.name], each.default) for each in fields]
 

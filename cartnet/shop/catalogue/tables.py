@@ -58,6 +58,8 @@ ImportState = Literal["staging", "merging", "done", "cancelled"]
         " WHERE sale_starts_at IS NOT NULL AND removed = 0",
         "items_by_sale_end ON items (sale_ends_at)"
         " WHERE sale_price IS NOT NULL AND removed = 0",
+        "items_by_available_from ON items (available_from)"
+        " WHERE available_from IS NOT NULL AND removed = 0",
     ),
     kept=True,
     cached_max=_ITEM_ROWS_CACHED_MAX,
@@ -149,6 +151,7 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     shipping_class_origin: Annotated[str | None, Since(versions.V15)] = None
     ended_sale_price: Annotated[int | None, Since(versions.V15)] = None
     sale_ended_at: Annotated[int | None, Since(versions.V15)] = None
+    available_from: Annotated[int | None, Since(versions.V15)] = None
 
     @property
     def id(self) -> str:

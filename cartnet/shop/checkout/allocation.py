@@ -266,7 +266,8 @@ def _stored_decision(
 def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | Refusal:
     """Work out a new order's allocation or refusal, without changing anything.
 
-    A closed shop refuses first, and then stock is checked.
+    A closed shop refuses first, then an item that is not available yet, and then stock
+    is checked.
     """
     choice, saved = command.choice or NO_CHOICE, settings.saved(tables)
     is_closed = saved.closed if saved else settings.awaits_opening(tables)
@@ -280,6 +281,10 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     is_handed_over = is_staff and choice.is_handed_over
     for line in command.lines:
         item = items.get(line.item)
+        if item and item.available_from and not is_staff and _waits(tables, now, item):
+            return Declined(
+                "not_yet_available", item=item.item, available_from=item.available_from
+            )
         stock = 0 if item is None or (item.hidden and not is_staff) else item.stock
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))
@@ -336,6 +341,15 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     if saved or is_staff or breakdown.discount_code or (command.itemised and is_needed):
         return replace(allocated, breakdown=breakdown)
     return allocated
+
+
+def _waits(tables: Tables, now: int, item: ItemRow) -> bool:
+    """Return whether an item's ``available_from`` is still to come.
+
+    A hidden item counts as out of stock instead, which keeps its time secret.
+    """
+    opens_at = item.available_from or 0
+    return not item.hidden and group.to_wall_time(tables, now) < opens_at
 
 
 def _is_trial(tables: Tables, now: int, choice: Choice) -> bool:

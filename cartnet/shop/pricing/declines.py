@@ -42,6 +42,7 @@ Reason = (
     | Annotated[Literal["discount_too_large", TextProblem], Since(versions.V11)]
     | Annotated[Literal["shop_closed"], Since(versions.V13)]
     | Annotated[Literal["not_shippable"], Since(versions.V14)]
+    | Annotated[Literal["not_yet_available"], Since(versions.V15)]
 )
 
 _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
@@ -141,6 +142,12 @@ _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
     ),
     "total_too_large": ("too_large", None, "The total is too large for one order."),
     "shop_closed": ("conflict", None, "This shop is closed and takes no orders now."),
+    "not_yet_available": (
+        "conflict",
+        None,
+        "An item in the cart cannot be ordered yet. Remove it, or check out again once"
+        " it is available.",
+    ),
     **{name: ("bad_request", "text", text) for name, text in PROBLEM_MESSAGES.items()},
 }
 """The error code, the argument at fault and the message for each reason.
@@ -160,12 +167,15 @@ class Declined(
 
     :ivar minimum: The minimum amount for the discount code or payment method, if the
         cart was declined for being below it.
-    :ivar item: The item whose personal text was refused, or that cannot be shipped.
+    :ivar item: The item whose personal text was refused, that cannot be shipped, or
+        that is not available yet.
+    :ivar available_from: The time from which that item can be ordered.
     """
 
     reason: Reason
     minimum: int | None = None
     item: Annotated[str | None, Since(versions.V11)] = None
+    available_from: Annotated[int | None, Since(versions.V15)] = None
 
     @property
     def field(self) -> str | None:
@@ -175,7 +185,7 @@ class Declined(
     def to_rejection(self) -> CommandRejected:
         code, field, message = _ERRORS[self.reason]
         details = {"field": field, "reason": self.reason, "minimum": self.minimum}
-        details["item"] = self.item
+        details |= {"item": self.item, "available_from": self.available_from}
         return stored_rejection(
             code,
             message,

@@ -15,6 +15,7 @@ from tests.shop.market import Market
 
 ITEM = {"item": "A", "name": "Apple", "price": 1, "stock": 1}
 EXAMPLES = {
+    "available_from": 4_000_000_000,
     "tax": "7.50",
     "picture": "a.png",
     "pictures": ["a.png"],
