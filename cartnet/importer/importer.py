@@ -37,6 +37,7 @@ from cartnet.shop.catalogue.calls import (
     FIND_PICTURE_COPIES,
     GET_IMPORT,
     GET_ITEM,
+    GET_ITEMS,
     IMPORT_ITEMS,
     LIST_ITEMS,
     STAGE_ITEMS,
@@ -166,6 +167,8 @@ class Importer:
             if await self._plan.run(ImportPlan.revise_prices):
                 await read_plan(self._plan, self._progress)
                 continue
+            if await self._find_removed_items():
+                continue
             report = await self._plan.run(ImportPlan.report, name)
             if report.errors_count:
                 return ImportResult(report)
@@ -214,6 +217,16 @@ class Importer:
         while urls := await self._plan.run(ImportPlan.next_links, copies):
             self._progress(Progress("comparing"))
             copies = (await self._send(FIND_PICTURE_COPIES(urls=tuple(urls)))).copies
+
+    async def _find_removed_items(self) -> bool:
+        """Tell the plan which exported items were removed. Return True if any were."""
+        removed: tuple[str, ...] = ()
+        has_found_any = False
+        while ids := await self._plan.run(ImportPlan.next_missing_ids, removed):
+            self._progress(Progress("comparing"))
+            removed = (await self._send(GET_ITEMS(ids=tuple(ids), all=True))).removed
+            has_found_any |= bool(removed)
+        return has_found_any
 
     async def _identify_shop(self) -> None:
         """Fetch the shop's id, if the file needs its records or has dated sales.

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import override
 
+import msgspec
 import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.importer.writer import CsvExport
 from cartnet.replication.objects import group
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.catalogue.results import DescribedItems
 from tests.importer.importing_shop import ImportingShop, texts
@@ -225,3 +227,48 @@ def test_edited_stock_beside_a_digest_is_raised():
     shop.sell(2)
     shop.import_text(data.replace(b'"3"', b'"9"'))
     assert shop.lamp == (2000, None, 9)
+
+
+@pytest.mark.parametrize("removed", ["lamp", "vase"])
+@pytest.mark.parametrize("replace", [False, True])
+def test_edited_export_does_not_bring_back_a_removed_item(removed, replace):
+    """The vase sorts after the shop's last id, so no page of items covers it."""
+    shop = LampShop(LIST + "vase,Vase,20.00,1\n")
+    data = shop.export_as(shop.ask("get_shop_id")["id"]).replace(b"20.00", b"22.00")
+    shop.ask("remove_item", shop.operator, item=removed)
+
+    report = shop.import_text(data, replace=replace)
+
+    assert [each.price for each in shop.items.values()] == [2200]
+    assert (report.added, report.changed, report.rows_left_out_count) == (0, 1, 1)
+    assert "These products were removed after the export" in texts(report)
+    shop.import_text(data, all_cells=True)
+    assert shop.items[removed].price == 2200
+
+
+@pytest.mark.parametrize("exporter", ["other", None])
+def test_export_adds_the_items_that_its_own_shop_has_not_removed(exporter):
+    data = LampShop(LIST + "vase,Vase,20.00,1\n").export_as(exporter)
+    shop = LampShop(LIST)
+    shop.ask("remove_item", shop.operator, item="lamp")
+
+    shop.import_text(data)
+
+    assert set(shop.items) == ({"lamp", "vase"} if exporter else {"vase"})
+
+
+@pytest.mark.parametrize("stale", [False, True])
+def test_only_staff_learn_which_items_were_removed(stale):
+    shop = LampShop(LIST)
+    shop.ask("remove_item", shop.operator, item="lamp")
+
+    def look_up(**args):
+        encoded = msgspec.json.encode({"ids": ["lamp", "own", "unknown"], **args})
+        request = Request(
+            1, "get_items", msgspec.Raw(encoded), shop.operator, stale=stale
+        )
+        response = shop.wait(shop.router.call(request, shop.caller))
+        return msgspec.json.decode(msgspec.json.encode(response))
+
+    assert look_up(all=True)["removed"] == ["lamp"]
+    assert "removed" not in look_up()

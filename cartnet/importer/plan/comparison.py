@@ -48,6 +48,7 @@ if TYPE_CHECKING:
     from cartnet.importer.plan.copied_pictures import CopiedPictures
     from cartnet.importer.plan.home_rates import HomeRates
     from cartnet.importer.plan.option_survey import OptionSurvey
+    from cartnet.importer.plan.removed_items import RemovedItems
 
 _LOOKUP_COST: Final = 20
 """The cost of looking up one item by id, measured in items read as part of a page."""
@@ -62,6 +63,13 @@ SIMILAR_ID: Final = Note(
     "These SKUs are new, but resemble SKUs in the shop. If a spreadsheet has changed"
     " them, correct them, and format their column as Text",
     is_warning=True,
+)
+
+_REMOVED: Final = Note(
+    "These products were removed after the export, so their rows are left out. To bring"
+    " them back, import the unedited cells too",
+    is_warning=True,
+    option=("all_cells", "true"),
 )
 
 _LOOKUPS_AT_ONCE: Final = 32
@@ -139,6 +147,7 @@ class Comparison:
         protected_ids: DiskMap[str] | None,
         has_sales: bool,
         shop_id: str | None,
+        removed: RemovedItems,
         now: int,
         can_schedule: bool,
     ) -> None:
@@ -150,6 +159,7 @@ class Comparison:
         self._checker = ItemChecker(
             parsed, self.old_cells, tax_classes, home_rates, shop_id, now
         )
+        self._removed = removed
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
         self._has_sales = has_sales
@@ -335,6 +345,12 @@ class Comparison:
                     # remove it.
                     self._record(row, item.item, old, {})
                 continue
+            if old is None and self._checker.applies_only_edits(row):
+                if item.item in self._removed:
+                    self._checker.findings.add(_REMOVED, row)
+                    self._source.leave_out(row, "it was removed after the export")
+                    continue
+                self._removed.add_missing(item.item)
             if old is None:
                 self._similar_ids.add_new(row, item.item)
             if old is None and (not item.name or item.price is None):

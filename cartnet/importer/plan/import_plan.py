@@ -28,6 +28,7 @@ from cartnet.importer.plan.comparison import Comparison, Query, Summary
 from cartnet.importer.plan.copied_pictures import CopiedPictures
 from cartnet.importer.plan.home_rates import HomeRates
 from cartnet.importer.plan.option_survey import OptionSurvey
+from cartnet.importer.plan.removed_items import RemovedItems
 from cartnet.importer.plan.report import Outcome, Report
 from cartnet.importer.plan.slugs import NO_SLUGS, SlugImport
 from cartnet.importer.products.parsed_file import IMPORT_ERRORS_SHOWN_MAX, ParsedFile
@@ -93,6 +94,7 @@ class ImportPlan:
         self._decimals = currency.decimals
         self._scratch = scratch
         self._copies = CopiedPictures(scratch)
+        self._removed = RemovedItems(scratch)
         self._steps = self._read(file, currency, today)
         self._notices: list[Notice] = []
         self._preview: Preview | None = None
@@ -175,6 +177,14 @@ class ImportPlan:
         """
         return [] if self._slugs else self._copies.next_links(self.parsed.table, copies)
 
+    def next_missing_ids(self, removed: Sequence[str]) -> list[str]:
+        """Return the next batch of exported ids that the comparison has not found.
+
+        ``removed`` lists the ids of the previous batch whose items were removed. If
+        there are any, the caller must compare the file again.
+        """
+        return self._removed.next_ids(removed)
+
     def begin_comparison(
         self,
         replace: bool,
@@ -215,6 +225,7 @@ class ImportPlan:
             protected_ids=reader.skipped_ids if replace and reader.skipped else None,
             has_sales=has_sales,
             shop_id=shop_id,
+            removed=self._removed,
             now=self._now,
             can_schedule=can_schedule,
         )

@@ -222,6 +222,19 @@ class ItemChecker:
             self.findings.add(_ZERO_LEFT_OUT, row)
         return not is_refused
 
+    def applies_only_edits(self, row: int) -> bool:
+        """Return whether a row is this shop's own, and only its edits are wanted."""
+        return (
+            self._parsed.header_at(row).digest_column is not None
+            and not self._parsed.options.all_cells
+            and self._parsed.edits.get(str(row)) is not None
+            and not self._is_from_other_shop(row)
+        )
+
+    def _is_from_other_shop(self, row: int) -> bool:
+        exporter = self._parsed.exporters.get(str(row))
+        return bool(exporter and self._own_hash) and exporter != self._own_hash
+
     def _refuses_price(self, row: int, item: StagedItem) -> bool:
         """Return whether a price is 0, which in most files means that it is unknown."""
         is_allowed = self._parsed.options.omit_zero_prices is False
@@ -383,8 +396,7 @@ class ItemChecker:
         all_cells = self._parsed.options.all_cells
         edits = self._parsed.edits.get(str(row))
         if header.digest_column is not None and not all_cells:
-            exporter = self._parsed.exporters.get(str(row))
-            if exporter and self._own_hash and exporter != self._own_hash:
+            if self._is_from_other_shop(row):
                 add(_OTHER_SHOP, row)
             elif edits is None:
                 add(_NO_DIGEST, row)

@@ -6,9 +6,9 @@ of the shop's id, unless an earlier release made it, and begins with a hash of t
 item's id and of the other hashes. A digest consists of letters, so that no spreadsheet
 takes it for a number, and replacing digits or points spares it.
 
-All of a row's cells are applied if the shop lacks its item, or if its digest belongs to
-another row or another shop. An import that replaces the catalogue keeps the items of
-unedited rows.
+All of a row's cells are applied if the shop has never had its item, or if its digest
+belongs to another row or another shop. An import that replaces the catalogue keeps the
+items of unedited rows.
 """
 
 from __future__ import annotations

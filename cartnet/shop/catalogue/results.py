@@ -232,9 +232,13 @@ class Items(Inventory, omit_defaults=True, frozen=True):
 
 
 class SelectedItems(Inventory, omit_defaults=True, frozen=True):
-    """Those of the requested items that exist, sorted by id."""
+    """Those of the requested items that exist, sorted by id.
+
+    :ivar removed: With ``all``, the requested ids whose items have been removed.
+    """
 
     stale: bool = False
+    removed: tuple[str, ...] = ()
 
 
 class ShownItem(DescribedItem, omit_defaults=True, frozen=True):

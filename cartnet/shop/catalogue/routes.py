@@ -132,7 +132,10 @@ class CatalogueRoutes:
         if context.request.stale:
             revision = self._catalogue.revision
             found = await self._load(context)
-            return SelectedItems(revision, _visible(found.values(), hidden), stale=True)
+            # The cache cannot tell a removed item from one that has never existed.
+            if not hidden or None not in found.values():
+                items = _visible(found.values(), hidden)
+                return SelectedItems(revision, items, stale=True)
         return await self._forwarder.forward(context, self._forwarder.inventory)
 
     async def _load(

@@ -27,6 +27,7 @@ from cartnet.shop.catalogue.results import (
     Inventory,
     Item,
     ScannedItem,
+    SelectedItems,
 )
 from cartnet.shop.catalogue.sale_periods import SalePeriods
 from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemRow
@@ -105,8 +106,17 @@ def items(tables: Tables, *, hidden: bool = True) -> Inventory:
 
 
 def some_items(tables: Tables, ids: Sequence[str], *, hidden: bool) -> Inventory:
-    """Return the existing items among ``ids``, sorted by id, and the revision."""
-    return _inventory(tables, view.get_many(tables, sorted(set(ids))), hidden)
+    """Return the existing items among ``ids``, sorted by id, and the revision.
+
+    :param hidden: Whether to include hidden items, and to name the removed ones.
+    """
+    ids = sorted(set(ids))
+    found = _inventory(tables, view.get_many(tables, ids), hidden)
+    if not hidden or len(found.items) == len(ids):
+        return found
+    rows = (view.get(tables, item) for item in ids)
+    removed = tuple(row.item for row in rows if row and row.removed)
+    return SelectedItems(found.revision, found.items, removed=removed)
 
 
 def _inventory(tables: Tables, rows: list[ItemRow], hidden: bool) -> Inventory:

@@ -165,3 +165,32 @@ def test_command_line_applies_unedited_cells_on_request(grocer: ShopHelper) -> N
     assert grocer.stock("007") == 2
     tool("import-catalog", "--all-cells", "out.csv")
     assert grocer.stock("007") == 5
+
+
+def test_removed_product_returns_only_with_unedited_cells(
+    chromium: Browser, grocer: ShopHelper
+) -> None:
+    file = grocer.cluster.folder / "export.csv"
+    grocer.cluster.tool("export-catalog", file.name)
+    grocer.operator.call("remove_item", {"item": "stamp"})
+    warning = "These products were removed after the export"
+
+    def find_removed() -> list[str]:
+        found = grocer.operator.call("get_items", {"ids": ["stamp"], "all": True})
+        return list(found.get("removed", ()))
+
+    file.write_bytes(file.read_bytes().replace(b"30.00", b"31.00"))
+    output = grocer.cluster.tool("import-catalog", file.name)
+    assert warning in " ".join((output.stdout + output.stderr).split())
+    assert (grocer.price("3-12"), find_removed()) == (3100, ["stamp"])
+
+    file.write_bytes(file.read_bytes().replace(b"31.00", b"32.00"))
+    with open_browsers(chromium, grocer.cluster) as browsers:
+        page = open_page(browsers, grocer, "items")
+        upload(page, file)
+        expect(page.get_by_text(warning)).to_be_visible()
+        expect(page.get_by_role("button", name="Import 1 item")).to_be_visible()
+        page.get_by_label("Import unedited cells too").check()
+        page.get_by_role("button", name="Import 2 items").click()
+        expect(page.get_by_role("link", name="View products")).to_be_visible()
+    assert (grocer.price("3-12"), find_removed()) == (3200, [])

@@ -1,0 +1,47 @@
+"""Keeps an edited export from bringing back the items that were removed since.
+
+A list of the catalogue omits removed items. So the comparison first collects the
+exported ids that the shop lacks, and is repeated if any of them prove to be removed.
+The others are imported: a restore may have lost them, for example.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.base.limits import ITEM_IDS_MAX
+from cartnet.importer.products.scratch import create_empty
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from sqlite3 import Connection
+
+
+class RemovedItems:
+    """The exported ids that the shop lacks, and whether it has removed them."""
+
+    def __init__(self, scratch: Connection) -> None:
+        create_empty(scratch, "missing_ids", "id TEXT UNIQUE, is_removed")
+        self._scratch = scratch
+        self._last_asked = 0
+
+    def add_missing(self, item_id: str) -> None:
+        self._scratch.execute(
+            "INSERT OR IGNORE INTO missing_ids VALUES (?, FALSE)", (item_id,)
+        )
+
+    def __contains__(self, item_id: str) -> bool:
+        query = "SELECT 1 FROM missing_ids WHERE id = ? AND is_removed"
+        return self._scratch.execute(query, (item_id,)).fetchone() is not None
+
+    def next_ids(self, removed: Sequence[str]) -> list[str]:
+        """Record the removed ids of the previous batch, and return the next batch."""
+        self._scratch.executemany(
+            "UPDATE missing_ids SET is_removed = TRUE WHERE id = ?",
+            [(item_id,) for item_id in removed],
+        )
+        query = "SELECT rowid, id FROM missing_ids WHERE rowid > ? ORDER BY 1 LIMIT ?"
+        rows = self._scratch.execute(query, (self._last_asked, ITEM_IDS_MAX)).fetchall()
+        if rows:
+            self._last_asked = rows[-1][0]
+        return [item_id for _, item_id in rows]
