@@ -18,9 +18,10 @@ Read in this order::
     size.py             the size of the catalogue, and its limits
     rules.py            changes items and stock in the state machine
     low_stock.py        queues a notice when a sale makes stock run low
+    succession.py       follows a product whose variants are removed or regrouped
     bulk_changes.py     changes, adds and removes several items in one log entry
     imports.py          stages a small import, and applies it in one log entry
-    renaming/           renames a category, and follows renamed groups
+    renaming/           renames a category
     import_jobs.py      stages, commits and merges an import of any size
     last_imports.py     the prices and stock in another platform's last export
     picture_copies.py   replaces links to pictures with the shop's own copies

@@ -7,10 +7,16 @@ from typing import TYPE_CHECKING, Any, Final
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.accounts.tables import ApiTokenRow
-from cartnet.shop.catalogue import expected_prices, fields, sale_prices, size, view
+from cartnet.shop.catalogue import (
+    expected_prices,
+    fields,
+    sale_prices,
+    size,
+    succession,
+    view,
+)
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
-from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
@@ -70,7 +76,7 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
     app = _app_to_record(tables, command.session)
     for change in changes:
         catalogue.put(tables, index, change, skip_size_check=True, app=app)
-    emptied_groups.record_changes(tables, rows.values())
+    succession.record_changes(tables, rows.values())
     return None
 
 

@@ -27,6 +27,7 @@ from cartnet.shop.catalogue import (
     price_history,
     sale_prices,
     size,
+    succession,
     view,
 )
 from cartnet.shop.catalogue import rules as catalogue
@@ -39,7 +40,7 @@ from cartnet.shop.catalogue.commands import (
     StagedItem,
 )
 from cartnet.shop.catalogue.details import DETAILS, ScheduledSale
-from cartnet.shop.catalogue.renaming import emptied_groups, rename_rules, renames
+from cartnet.shop.catalogue.renaming import rename_rules, renames
 from cartnet.shop.catalogue.results import ImportStatus, Item
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
@@ -487,8 +488,8 @@ def _merge_rows(tables: Tables, job: ImportJobRow) -> None:
             merged += imported.change is not None
     row = replace(row, merged_until=ids[-1] if ids else row.merged_until)
     tables.put(row)
-    emptied_groups.record_changes(tables, old_rows)
-    is_done = len(ids) < IMPORT_STEP_ROWS and emptied_groups.examine_postponed(
+    succession.record_changes(tables, old_rows)
+    is_done = len(ids) < IMPORT_STEP_ROWS and succession.examine_postponed(
         tables, IMPORT_STEP_ROWS
     )
     tables.put(replace(job, merged=merged, state="done" if is_done else "merging"))

@@ -14,11 +14,11 @@ from cartnet.shop.catalogue import (
     import_jobs,
     sale_prices,
     size,
+    succession,
     view,
 )
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem
-from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.results import Imported, Staged
 from cartnet.shop.catalogue.tables import ItemRow, StagedItemsRow
 from cartnet.shop.machines.results import NEEDS_VERSION
@@ -88,7 +88,7 @@ def apply(
         catalogue.remove(tables, index, each.item)
     for item in items:
         catalogue.put(tables, index, item, skip_size_check=True)
-    emptied_groups.record_changes(tables, [*existing.values(), *removed])
+    succession.record_changes(tables, [*existing.values(), *removed])
     revision = view.revision_after_command(tables) if tables.is_shared else index
     outcome = msgspec.structs.replace(outcome, revision=revision)
     for part in staged:

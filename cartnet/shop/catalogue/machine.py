@@ -28,6 +28,7 @@ from cartnet.shop.catalogue import (
     imports,
     sale_prices,
     size,
+    succession,
     view,
 )
 from cartnet.shop.catalogue import rules as catalogue
@@ -44,7 +45,6 @@ from cartnet.shop.catalogue.commands import (
     SetStock,
     StageItems,
 )
-from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.catalogue.rules import find
 from cartnet.shop.catalogue.tables import (
@@ -164,7 +164,7 @@ def _change_catalogue(
             change = sale_prices.resolve(tables, old, command)
             if rejection := catalogue.put(tables, index, change):
                 return rejection
-            emptied_groups.record_changes(tables, [old])
+            succession.record_changes(tables, [old])
         case ChangeItems():
             return bulk_changes.apply(tables, index, command)
         case RemoveItem():
@@ -172,7 +172,7 @@ def _change_catalogue(
             if not removed:
                 return ITEM_UNKNOWN
             catalogue.remove(tables, index, command.item)
-            emptied_groups.record_changes(tables, removed)
+            succession.record_changes(tables, removed)
         case ChangeStock():
             item = find(tables, command.item)
             if item is None:

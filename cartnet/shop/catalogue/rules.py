@@ -16,10 +16,16 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.catalogue import fields, price_history, sale_prices, size, view
+from cartnet.shop.catalogue import (
+    fields,
+    price_history,
+    sale_prices,
+    size,
+    succession,
+    view,
+)
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import DETAILS, ItemChange
-from cartnet.shop.catalogue.renaming import emptied_groups
 from cartnet.shop.catalogue.results import (
     CatalogueChanges,
     DescribedItem,
@@ -360,7 +366,7 @@ def reset(tables: Tables, index: int) -> None:
                 index,
                 StagedItem(item, sample.name, sample.price, sample.stock),
             )
-    emptied_groups.record_changes(tables, rows)
+    succession.record_changes(tables, rows)
 
 
 def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:

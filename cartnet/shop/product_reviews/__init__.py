@@ -2,7 +2,7 @@
 
 A review belongs to the item that was bought. A product's rating is derived from the
 items that its group has at the moment, so a review moves with its item. For removed
-items, see :mod:`cartnet.shop.catalogue.renaming.emptied_groups`. These reviews have
+items, see :mod:`cartnet.shop.catalogue.succession`. These reviews have
 nothing to do with the review of a restore.
 
 Read in this order::

@@ -8,7 +8,12 @@ from typing import TYPE_CHECKING
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
-from cartnet.shop.catalogue.renaming.emptied_groups import find_orphan
+from cartnet.shop.catalogue.succession import (
+    Product,
+    find_visible_variant,
+    is_visible,
+    product_of,
+)
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews.tables import ItemRatingRow
 
@@ -16,24 +21,6 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.replication.objects.tables import Tables
-
-Product = tuple[str, str]
-"""``("group", name)`` for a product with variants, or else ``("item", id)``.
-
-A product whose variants have all been removed is ``("former group", name)``.
-"""
-
-
-def product_of(tables: Tables, item: ItemRow) -> Product:
-    """Return the product for which an item's reviews count."""
-    if not item.item_group:
-        return "item", item.item
-    orphan = find_orphan(tables, item)
-    if orphan is None:
-        return "group", item.item_group
-    if orphan.successor is None:
-        return "former group", item.item_group
-    return "group", orphan.successor
 
 
 def name_of(item: ItemRow) -> str:
@@ -43,12 +30,7 @@ def name_of(item: ItemRow) -> str:
 
 def is_shown(tables: Tables, item: ItemRow) -> bool:
     """Return whether customers can see an item, or another variant of its product."""
-    if not (item.hidden or item.removed):
-        return True
-    kind, name = product_of(tables, item)
-    rows = tables.select(ItemRow, "item_group = ?", name) if kind == "group" else []
-    variants = filter(None, (view.get(tables, row.item) for row in rows))
-    return any(not (each.hidden or each.removed) for each in variants)
+    return is_visible(item) or find_visible_variant(tables, item) is not None
 
 
 def find_reviewed_items(

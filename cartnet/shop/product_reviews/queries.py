@@ -14,12 +14,12 @@ from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.succession import product_of
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews.products import (
     find_reviewed_items,
     is_shown,
     name_of,
-    product_of,
 )
 from cartnet.shop.product_reviews.results import (
     FoundProductReviews,

@@ -1,9 +1,10 @@
-"""Records what becomes of a group's removed variants when it loses its last item.
+"""Follows a product whose variants are removed or get another group.
 
 A group is only a name that items share, and a removed item keeps that name. Its reviews
-must follow the product if the group is renamed, and must not pass to another product
-that takes the name later. So when a group is emptied, its removed variants become
-orphans. Their successor is the group to which its last items have moved, if any.
+and its address must follow the product if the group is renamed, and must not pass to
+another product that takes the name later. So when a group is emptied, its removed
+variants become orphans. Their successor is the group to which its last items have
+moved, if any.
 
 A group that gets other items in the same command or import job is never empty, and
 keeps its removed variants. A job may refill a group in a later step of its merge.
@@ -15,13 +16,14 @@ all its items.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     ItemRow,
@@ -34,6 +36,74 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from cartnet.replication.objects.tables import Tables
+
+_VARIANTS_MAX: Final = 2_500
+"""The most variants that are read for one product. Shopify allows 2,048."""
+
+Product = tuple[str, str]
+"""``("group", name)`` for a product with variants, or else ``("item", id)``.
+
+A product whose variants have all been removed is ``("former group", name)``.
+"""
+
+
+def product_of(tables: Tables, item: ItemRow) -> Product:
+    """Return the product to which an item belongs, even if the item is removed."""
+    if not item.item_group:
+        return "item", item.item
+    orphan = _find_orphan(tables, item)
+    if orphan is None:
+        return "group", item.item_group
+    if orphan.successor is None:
+        return "former group", item.item_group
+    return "group", orphan.successor
+
+
+def is_visible(item: ItemRow) -> bool:
+    """Return whether customers can see an item."""
+    return not (item.hidden or item.removed)
+
+
+def find_visible_variant(tables: Tables, item: ItemRow) -> ItemRow | None:
+    """Return the first visible variant of an item's product, or None.
+
+    An item that an import has split stands for the variants that were made from it.
+    """
+    kind, name = product_of(tables, item)
+    if kind == "item":
+        if is_visible(item):
+            return item
+        name = _find_split_group(tables, item.item)
+    if kind == "former group" or not name:
+        return None
+    return next(filter(is_visible, list_variants(tables, name)), None)
+
+
+def list_variants(tables: Tables, name: str) -> list[ItemRow]:
+    """Return a group's items that are not removed, sorted by :func:`rank`.
+
+    During a merge, an item that the import moves into the group may be missing.
+    """
+    condition = "item_group = ? AND removed = 0 ORDER BY item LIMIT ?"
+    stored = tables.select(ItemRow, condition, name, _VARIANTS_MAX)
+    rows = view.get_many(tables, [row.item for row in stored])
+    return sorted((row for row in rows if row.item_group == name), key=rank)
+
+
+def rank(item: ItemRow) -> tuple[bool, int, str]:
+    """Return a variant's sort key: its position among the variants, and then its id.
+
+    Pages also sort by size. That order may improve, so no logged command can use it.
+    """
+    return not item.variant_position, item.variant_position or 0, item.item
+
+
+def _find_split_group(tables: Tables, item: str) -> str:
+    """Return the group of the variants that an import has made from an item, if any."""
+    prefix = item + ID_SEPARATOR
+    following = view.page(tables, prefix, 1)
+    is_split = following and following[0].item.startswith(prefix)
+    return (following[0].item_group or "") if is_split else ""
 
 
 def record_changes(tables: Tables, old_rows: Iterable[ItemRow | None]) -> None:
@@ -133,7 +203,7 @@ def _find_in_use(tables: Tables, names: Sequence[str]) -> set[str]:
     return {name for (name,) in tables.cursor.fetchall()}
 
 
-def find_orphan(tables: Tables, item: ItemRow) -> OrphanedItemRow | None:
+def _find_orphan(tables: Tables, item: ItemRow) -> OrphanedItemRow | None:
     """Return the row of a removed variant whose group has been emptied, or None."""
     if not (item.removed and item.item_group):
         return None
