@@ -87,7 +87,9 @@ def describe(module, path, info, hint=None):
                     yield f"{path}.{field.name} is new, but has no default"
             fields = [each for each in info.fields if since[each.name] <= FROZEN]
             # Settings are encoded by a function that leaves out newer defaults.
-            if fields != list(info.fields) and not omits and path != "Settings":
+            new = [e for e in msgspec.structs.fields(struct) if since[e.name] > FROZEN]
+            has_default = any(each.default is not msgspec.UNSET for each in new)
+            if has_default and not omits and path != "Settings":
                 yield f"{path} encodes the defaults of its new fields"
             for place, field in enumerate(fields):
                 name = f"{path}.{field.encode_name}"
@@ -181,6 +183,7 @@ def test_every_earlier_format_is_frozen():
     [
         (("b", Annotated[int, Since(FROZEN + 1)], 0), True, True),
         (("b", Annotated[int, Since(FROZEN + 1)], 0), False, False),
+        (("b", Annotated[int, Since(FROZEN + 1)], msgspec.UNSET), False, True),
         (("b", Annotated[int, Since(FROZEN + 1)]), True, False),
         (("b", Annotated[int, Since(FROZEN)], 0), True, False),
         (("b", int, 0), True, False),

@@ -14,12 +14,20 @@ from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Needs, Omittable, annotated_fields
 from cartnet.shop.api.argument_versions import list_arguments
+from cartnet.shop.api.arguments import struct_fields
 from cartnet.shop.api.call import Call
 from cartnet.shop.assembly.definitions import ROUTED
 from cartnet.verification.simulator.release import load
 from tests.released import FROZEN, FROZEN_RELEASE, source
 
 pytestmark = pytest.mark.standard
+
+
+def omits_default(argument):
+    """Return whether an argument is not encoded while it has its default."""
+    defaults = {e.encode_name: e.default for e in struct_fields(argument.struct)}
+    is_unset = defaults[argument.path[-1]] is msgspec.UNSET
+    return is_unset or argument.struct.__struct_config__.omit_defaults
 
 
 def unmarked(call, released):
@@ -46,7 +54,7 @@ def unmarked(call, released):
             for value, since in each.values.items():
                 if values and value not in values and since <= FROZEN:
                     yield f"{name} = {value}"
-        elif each.since > FROZEN and each.struct.__struct_config__.omit_defaults:
+        elif each.since > FROZEN and omits_default(each):
             added.append(each.path)
         else:
             yield name

@@ -82,10 +82,10 @@ class MergeCartArgs(Arguments, frozen=True):
 class AddToCartArgs(Arguments, frozen=True):
     """The arguments of ``add_to_cart``.
 
-    :ivar text: The personal text for these units. If it does not suit the item's
-        ``text_field``, the call fails as ``bad_request`` with the reason
-        ``text_required``, ``text_too_long`` or ``text_not_offered``. The error's
-        details name the ``item``.
+    :ivar text: The personal text or the choice for these units. If it does not suit the
+        item's ``text_field``, the call fails as ``bad_request`` with the reason
+        ``text_required``, ``text_too_long``, ``text_not_offered`` or
+        ``text_not_listed``. The error's details name the ``item``.
     """
 
     item: ItemId
@@ -98,7 +98,9 @@ class AddToCartArgs(Arguments, frozen=True):
             force_setattr(self, "text", "")
 
     def find_text_problem(self, limits: TextLimits | None) -> TextProblem | None:
-        return find_problem(limits, len(self.text), is_missing=not self.text)
+        text = self.text
+        is_listed = limits is not None and text in limits.choices
+        return find_problem(limits, len(text), is_missing=not text, is_listed=is_listed)
 
 
 class SetCartTextsArgs(Arguments, frozen=True):

@@ -2,7 +2,7 @@
 
 A line lists each text once, oldest first, with the number of units that get it. Its
 remaining units have no text. Texts are never trimmed or normalised, and their lengths
-are counted in code points.
+are counted in code points. If an item lists choices, the chosen value is the text.
 """
 
 from __future__ import annotations
@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING, Annotated, Final, Literal
 
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.field_types import Quantity
@@ -32,12 +34,14 @@ TOO_MUCH_TEXT: Final = stored_rejection(
     {"field": "text"},
 )
 
-TextProblem = Literal["text_required", "text_too_long", "text_not_offered"]
+_FirstProblem = Literal["text_required", "text_too_long", "text_not_offered"]
+TextProblem = _FirstProblem | Annotated[Literal["text_not_listed"], Since(versions.V15)]
 
 PROBLEM_MESSAGES: Final[dict[TextProblem, str]] = {
     "text_required": "An item needs a personal text. Enter one for each unit.",
     "text_too_long": "A personal text is too long for its item. Shorten it.",
     "text_not_offered": "An item takes no personal text. Remove the text.",
+    "text_not_listed": "An item does not offer that choice. Choose one from its list.",
 }
 """Shards store these messages with idempotency keys, so they must never change."""
 
@@ -83,6 +87,7 @@ class TextLimits(msgspec.Struct, frozen=True):
 
     max_length: int
     required: bool
+    choices: tuple[str, ...] = ()
 
 
 _decode = msgspec.json.Decoder(tuple[LineText, ...]).decode
@@ -130,16 +135,19 @@ def hash_texts(texts: Sequence[object]) -> str:
 
 
 def find_problem(
-    limits: TextLimits | None, length: int, *, is_missing: bool
+    limits: TextLimits | None, length: int, *, is_missing: bool, is_listed: bool
 ) -> TextProblem | None:
     """Check a line against its item's text field, if the item has one.
 
     :param length: The length of the line's longest text, or 0.
     :param is_missing: Whether any unit lacks a text.
+    :param is_listed: Whether all texts are among the choices, if the item has any.
     """
     if limits is None:
         return "text_not_offered" if length else None
-    if length > limits.max_length:
+    if limits.choices and length and not is_listed:
+        return "text_not_listed"
+    if not limits.choices and length > limits.max_length:
         return "text_too_long"
     return "text_required" if limits.required and is_missing else None
 

@@ -8,10 +8,19 @@ the next release begins, the declaration needs the same ``Since`` as the column,
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Final, NamedTuple, get_args, get_type_hints
+import re
+from typing import (
+    TYPE_CHECKING,
+    Annotated,
+    Any,
+    Final,
+    NamedTuple,
+    get_args,
+    get_type_hints,
+)
 
 import msgspec
-from msgspec import Meta
+from msgspec import UNSET, Meta, UnsetType
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import LAYOUTS, Since
@@ -38,8 +47,12 @@ from cartnet.shop.api.field_types import (
     TaxClassOrEmpty,
     Weight,
 )
+from cartnet.shop.carts.texts import is_visible
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.settings.field_types import DELIVERY_DAYS_MAX
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
 
 ID_SEPARATOR: Final = "~~"
 """Separates a row's id from the choices of a variant that an import has made from it.
@@ -144,18 +157,56 @@ _TextLength = Annotated[
     ),
 ]
 
+CHOICES_MAX: Final = 30
+"""The most values that an item's text field can offer as ``choices``."""
+
+CHOICE_CHARACTERS_MAX: Final = 100
+"""The longest value among an item's ``choices``."""
+
+CHOICES_BYTES_MAX: Final = 600
+"""The largest size of an item's ``choices`` together, in UTF-8."""
+
+_Choices = Annotated[tuple[str, ...], list_of(CHOICES_MAX, "different values", 0)]
+
+_is_choice = re.compile(rf"[^{_CONTROLS};]{{1,{CHOICE_CHARACTERS_MAX}}}").fullmatch
+
+
+def check_choices(values: Sequence[str]) -> None:
+    """Check that a text field can offer some values.
+
+    :raises ValueError: If it cannot.
+    """
+    if len(values) > CHOICES_MAX:
+        raise ValueError(f"choices must have at most {CHOICES_MAX} values")
+    if not all(_is_choice(v) and v == v.strip() and is_visible(v) for v in values):
+        raise ValueError(
+            f"each of choices must be one line of 1 to {CHOICE_CHARACTERS_MAX}"
+            " characters, without a semicolon and without spaces around it"
+        )
+    if len(set(values)) < len(values):
+        raise ValueError("choices must not repeat a value")
+    if len("".join(values).encode()) > CHOICES_BYTES_MAX:
+        raise ValueError(
+            f"choices must be at most {CHOICES_BYTES_MAX} bytes long together"
+        )
+
 
 # Logs and rows are decoded with this struct too, so never tighten its limits.
 class TextField(Arguments, frozen=True, omit_defaults=False):
-    """A box for a customer's personal text, such as an engraving.
+    """A box for a customer's personal text, such as an engraving, or for a choice.
 
     :ivar label: The title of the box. An empty label removes the field.
-    :ivar max_length: The longest text, in Unicode code points.
+    :ivar max_length: The longest text, in Unicode code points. It is ignored if there
+        are ``choices``.
+    :ivar choices: The only texts that customers may give, such as ``["Whole",
+        "Fine"]``. They share the item's stock and price. A value is one line without a
+        semicolon. A write that omits the list keeps it, and ``[]`` clears it.
     """
 
     label: Label = ""
     max_length: _TextLength = TEXT_CHARACTERS_MAX
     required: Flag = False
+    choices: Annotated[_Choices, Since(versions.V15)] | UnsetType = UNSET
 
     def __bool__(self) -> bool:
         return bool(self.label.strip())
@@ -254,7 +305,7 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
     :ivar preorder_date: The day on which the item is expected to ship, such as
         ``2027-03-31``. The item is a pre-order until staff clear the date, even if that
         day has passed.
-    :ivar text_field: The box in which a customer enters a personal text.
+    :ivar text_field: The box in which a customer enters a personal text or a choice.
     :ivar variant_position: The variant's place within its product, from 1. Variants
         without one come last, sorted by their options.
     :ivar shipping_class: A label such as ``Bulky``, which shipping methods can require,
@@ -306,6 +357,8 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
                 f"extra_categories must be at most {EXTRA_CATEGORIES_BYTES_MAX} bytes"
                 " long together"
             )
+        if self.text_field and self.text_field.choices:
+            check_choices(self.text_field.choices)
         values = self.filter_values
         if values and len("".join(values).encode()) > FILTER_VALUES_BYTES_MAX:
             raise ValueError(

@@ -10,7 +10,7 @@ import msgspec
 from cartnet.base.categories import category_path
 from cartnet.base.limits import LABEL_CHARACTERS_MAX, STOCK_MAX
 from cartnet.config.shop import format_tax_rate, parse_tax_rate
-from cartnet.shop.catalogue.details import DETAILS, ItemChange, ScheduledSale
+from cartnet.shop.catalogue.details import DETAILS, ItemChange, ScheduledSale, TextField
 from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
 from cartnet.shop.settings.entries import STANDARD_CLASS
 
@@ -21,6 +21,7 @@ _COLUMNS: Final = tuple((each.name, each.column) for each in DETAILS)
 _words = re.compile(r"\w+").findall
 _encode = msgspec.json.Encoder().encode
 _decode_pictures = msgspec.json.Decoder(tuple[str, ...]).decode
+_decode_text_field = msgspec.json.Decoder(TextField).decode
 
 
 def if_present(row: ItemRow | None) -> ItemRow | None:
@@ -164,7 +165,7 @@ def _updated_details(change: ItemChange, before: ItemRow) -> dict[str, Any]:
     if change.filter_values:
         columns["filter_values"] = _encode(change.filter_values).decode()
     if change.text_field:
-        columns["text_field"] = _encode(change.text_field).decode()
+        columns["text_field"] = _updated_text_field(change.text_field, before)
     if change.shipping_class:
         columns["shipping_class"] = change.shipping_class.strip() or None
     if change.tax_class == STANDARD_CLASS:
@@ -182,6 +183,16 @@ def _updated(text: str | None, before: str | None) -> str | None:
     An empty ``text`` clears the field.
     """
     return before if text is None else text or None
+
+
+def _updated_text_field(field: TextField, before: ItemRow) -> str:
+    """Encode a text field. If it omits the list of choices, the item keeps its list."""
+    choices = field.choices
+    if choices is msgspec.UNSET and before.text_field:
+        choices = _decode_text_field(before.text_field).choices
+    # An empty list is not stored, because the previous release could not decode it.
+    field = msgspec.structs.replace(field, choices=choices or msgspec.UNSET)
+    return _encode(field).decode()
 
 
 def _updated_stock(stock: int | None, before: ItemRow) -> int:

@@ -367,7 +367,9 @@ def _check_texts(
         if (field := items[line.item].text_field) or line.text_length:
             limits = msgspec.json.decode(field, type=TextLimits) if field else None
             is_missing = line.text_units < line.quantity
-            if problem := find_problem(limits, line.text_length, is_missing=is_missing):
+            if problem := find_problem(
+                limits, line.text_length, is_missing=is_missing, is_listed=False
+            ):
                 return Declined(problem, item=line.item)
     return None
 

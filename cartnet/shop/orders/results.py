@@ -70,6 +70,9 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar slot: Identifies the line once the order has been swapped. A line from the
         checkout has its index at that time, and new lines count up from 500. No slot is
         used twice.
+    :ivar choice_label: The label of the item's ``choices``, such as ``Grind``. The
+        chosen values are in ``texts``. It is null if the line was ordered with a text
+        that the item did not list.
     """
 
     item: str
@@ -84,6 +87,7 @@ class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
     preorder_date: str | None = None
     waiting: bool = False
     slot: int | None = None
+    choice_label: str | None = None
 
 
 class Swap(msgspec.Struct, frozen=True):

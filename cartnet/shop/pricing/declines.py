@@ -39,7 +39,8 @@ Reason = (
     _FirstReason
     | Annotated[_RuleReason, Since(versions.V9)]
     | Annotated[_BuyerReason, Since(versions.V10)]
-    | Annotated[Literal["discount_too_large", TextProblem], Since(versions.V11)]
+    | Annotated[Literal["discount_too_large"], Since(versions.V11)]
+    | Annotated[TextProblem, Since(versions.V11)]
     | Annotated[Literal["shop_closed"], Since(versions.V13)]
     | Annotated[Literal["not_shippable"], Since(versions.V14)]
     | Annotated[Literal["not_yet_available"], Since(versions.V15)]

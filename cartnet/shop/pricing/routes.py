@@ -98,5 +98,5 @@ def _accepts(item: Item | None, args: object) -> bool:
         return True
     if (field := item.text_field) is None:
         return not args.text
-    limits = TextLimits(field.max_length, field.required)
+    limits = TextLimits(field.max_length, field.required, field.choices or ())
     return args.find_text_problem(limits) is None

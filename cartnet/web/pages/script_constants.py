@@ -29,6 +29,9 @@ from cartnet.shop.addresses.model import EU_COUNTRIES
 from cartnet.shop.api import field_types
 from cartnet.shop.books.calls import FIRST_COUNT_MAX, PREFIX_CHARACTERS_MAX
 from cartnet.shop.catalogue.details import (
+    CHOICE_CHARACTERS_MAX,
+    CHOICES_BYTES_MAX,
+    CHOICES_MAX,
     EXTRA_CATEGORIES_MAX,
     FILTER_VALUE_CHARACTERS_MAX,
     FILTER_VALUES_BYTES_MAX,
@@ -95,6 +98,9 @@ from cartnet.web.websocket.server import WEBSOCKETS_PER_SESSION_MAX
 
 CONSTANTS: Final[dict[str, object]] = {
     # Connections
+    "CHOICE_CHARACTERS_MAX": CHOICE_CHARACTERS_MAX,
+    "CHOICES_BYTES_MAX": CHOICES_BYTES_MAX,
+    "CHOICES_MAX": CHOICES_MAX,
     "HTTP_BODY_BYTES_MAX": limits.HTTP_BODY_BYTES_MAX,
     "KEY_SECONDS_MAX": limits.KEY_SECONDS_MAX,
     "WEBSOCKETS_PER_SESSION_MAX": WEBSOCKETS_PER_SESSION_MAX,
