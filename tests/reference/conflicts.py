@@ -758,6 +758,7 @@ INTERNAL: Final = frozenset(
         "shop.checkout.allocation:OTHER_ORDER",
         "shop.checkout.restocks:ALREADY_RESTOCKED",
         "shop.checkout.restocks:NOT_ALLOCATED",
+        "shop.kept_orders.rules:_FENCED",
         "shop.machines.daily_notices:_CLAIM_CHANGED",
         "shop.product_reviews.requests.machine:_TAKEN",
         "shop.shards.keeper:_require_known",

@@ -172,23 +172,27 @@ class ChangePasswordArgs(Arguments, frozen=True):
     refuse_common: Flag = False
 
 
-class DeleteAccountArgs(AccountArgs, frozen=True):
+class ConfirmedAccountArgs(AccountArgs, frozen=True):
     """Selects an account to change or delete.
-
-    Only balancers may set ``handled_shards``: the account's other shards on which they
-    have made the change.
 
     :ivar password: The current password. It is required for the caller's own account.
     """
 
     password: Password | None = None
     address: ClientAddress | None = None
-    handled_shards: Annotated[
-        Trusted[tuple[str, ...]] | None, Omittable(versions.V15)
-    ] = None
 
 
-class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
+class DeleteAccountArgs(ConfirmedAccountArgs, frozen=True):
+    """Selects an account to delete.
+
+    Only balancers may set ``fenced_ticket``: the account's last ticket that its other
+    shards refuse, now that they have erased its orders.
+    """
+
+    fenced_ticket: Annotated[Trusted[int] | None, Omittable(versions.V15)] = None
+
+
+class ChangeAccountArgs(ConfirmedAccountArgs, frozen=True, kw_only=True):
     email: EmailOrEmpty
 
     def __post_init__(self) -> None:
@@ -347,9 +351,9 @@ CHANGE_ACCOUNT: Final = Call(
     "change_account",
     ChangeAccountArgs,
     "user",
-    "Set an account's email address. Its open orders that had the old address get the"
-    " new one, and a new `access_key`. An empty string removes the address, and changes"
-    " no order",
+    "Set an account's email address. The open orders that it has placed with the old"
+    " address get the new one, and a new `access_key`. An empty string removes the"
+    " address, and changes no order",
     OwnAccount,
     http="PATCH /account",
     errors=("not_found", "rate_limited", "unauthenticated"),

@@ -118,7 +118,6 @@ class RevokeResets(Command, frozen=True, tag="revoke_resets"):
 class ChangeAccount(Command, frozen=True, tag="change_account"):
     """Set an account's email address, or remove it if ``email`` is null.
 
-    :ivar handled_shards: The account's other shards that have the new address already.
     :ivar replaces: The address that the account must still have, or "" for none. If it
         is null, the account may have any.
     """
@@ -127,7 +126,6 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
 
     username: str
     email: str | None
-    handled_shards: Annotated[tuple[str, ...], Since(versions.V15)] = ()
     replaces: Annotated[str | None, Since(versions.V15)] = None
 
 
@@ -150,13 +148,14 @@ class RemoveLoginChanges(Command, frozen=True, tag="remove_login_changes"):
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Delete an account and anonymise its orders, one batch of orders per command.
 
-    :ivar handled_shards: The account's other shards that have erased its orders.
+    :ivar fenced_ticket: The account's last ticket that its other shards refuse, now
+        that they have erased its orders.
     """
 
     locks = (Lock.NAMED_ACCOUNT, Lock.NAMED_ORDERS)
 
     username: str
-    handled_shards: Annotated[tuple[str, ...], Since(versions.V15)] = ()
+    fenced_ticket: Annotated[int, Since(versions.V15)] = 0
 
 
 class OpenSession(Command, frozen=True, tag="open_session"):

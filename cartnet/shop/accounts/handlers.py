@@ -28,7 +28,6 @@ from cartnet.shop.accounts.common_passwords import common_password_error
 from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.other_shards import (
     ALIAS_PREFIX,
-    check_handled,
     find_by_alias,
     unavailable_without_balancer,
 )
@@ -313,31 +312,24 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     ) -> OwnAccount:
         # Whoever controls the email address can reset the password, so changing the
         # address requires the password.
-        account, args = await self._account_to_change(context), context.args
-        handled = args.handled_shards or ()
+        account = await self._account_to_change(context)
         while True:
             try:
-                with unavailable_without_balancer(args.handled_shards):
-                    return await self._change_email(context, account, handled)
+                return await self._change_email(context, account)
             except ApiError as error:
                 if not shard_rules.EMAIL_CHANGED_MEANWHILE.caused(error):
                     raise
-            # The other change may have overwritten this one's, on any shard.
-            account, handled = await self._find_account(context), ()
+            # The other change may have overwritten this one's addresses in the orders.
+            account = await self._find_account(context)
 
     async def _change_email(
-        self,
-        context: RequestContext[calls.ChangeAccountArgs],
-        account: AccountRow,
-        handled: tuple[str, ...],
+        self, context: RequestContext[calls.ChangeAccountArgs], account: AccountRow
     ) -> OwnAccount:
         """Change the open orders, and then the account, if it still has its address."""
         args, dispatcher = context.args, self._dispatcher
-        command = ChangeAccount(account.username, args.email, handled)
+        command = ChangeAccount(account.username, args.email)
         writers = await dispatcher.read_linearizable(context, writers_version)
         if args.email and versions.ACCOUNTS_ORDERS.is_available(writers):
-            if rejection := check_handled(account, handled):
-                rejection.raise_()
             await self._correct_orders(
                 context, account.username, account.email, args.email, args.by
             )
@@ -351,16 +343,16 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             # Do not look the account up. A guest may have only orders left, and a retry
             # finds the account already deleted.
             username = context.args.user or ""
-        command = DeleteAccount(username, context.args.handled_shards or ())
+        command = DeleteAccount(username, context.args.fenced_ticket or 0)
         while True:
-            with unavailable_without_balancer(context.args.handled_shards):
+            with unavailable_without_balancer(context.args.fenced_ticket):
                 result = await self._dispatcher.propose(command, context.deadline)
             assert isinstance(result, AccountDeleted)
             if result.done:
                 return {}
 
     async def _account_to_change(
-        self, context: RequestContext[calls.DeleteAccountArgs]
+        self, context: RequestContext[calls.ConfirmedAccountArgs]
     ) -> AccountRow:
         """Return the account to change, after checking its owner's password.
 

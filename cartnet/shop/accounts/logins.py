@@ -35,8 +35,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.calls import (
         ChangePasswordArgs,
+        ConfirmedAccountArgs,
         CredentialsArgs,
-        DeleteAccountArgs,
         LoginArgs,
         ResetPasswordArgs,
     )
@@ -172,7 +172,9 @@ class Logins:
 
     async def confirm_password(
         self,
-        context: RequestContext[ChangePasswordArgs | DeleteAccountArgs | PasswordArgs],
+        context: RequestContext[
+            ChangePasswordArgs | ConfirmedAccountArgs | PasswordArgs
+        ],
         account: AccountRow,
         *passwords: str,
     ) -> str:

@@ -3,6 +3,10 @@
 An order cannot change shards. On any shard but its own, an account therefore owns
 orders under its *alias*, a guest name that a later account with the same username does
 not get.
+
+Each attempt to keep an order there needs a *ticket*, a number that the account counts
+up. A deletion makes the other shards refuse all tickets so far, and starts again if the
+account issues another. So no order can pass to an alias behind the deletion's back.
 """
 
 from __future__ import annotations
@@ -22,7 +26,7 @@ from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
 
 if TYPE_CHECKING:
-    from collections.abc import Collection, Iterator
+    from collections.abc import Iterator
 
     from cartnet.replication.objects.tables import Tables
 
@@ -30,7 +34,7 @@ ALIAS_PREFIX: Final = GUEST_PREFIX * 2
 """The prefix of every alias. No other guest's name begins with it."""
 
 UNHANDLED: Final = "other_shards"
-"""The reason of the ``conflict`` that asks a balancer to change other shards first."""
+"""The reason of the ``conflict`` that asks a balancer to go to other shards first."""
 
 
 def alias_of(account: AccountRow) -> str:
@@ -45,9 +49,14 @@ def names_of(account: AccountRow) -> tuple[str, ...]:
 
 
 def with_shard(account: AccountRow, shard: str) -> AccountRow:
-    """Return an account's row with one more shard on record."""
+    """Return an account's row with a shard on record, and with its next ticket."""
     names = " ".join(sorted({*names_of(account), shard}))
-    return replace(account, other_shards=names, alias=alias_of(account))
+    return replace(
+        account,
+        other_shards=names,
+        alias=alias_of(account),
+        last_ticket=account.last_ticket + 1,
+    )
 
 
 def find_by_alias(tables: Tables, alias: str) -> AccountRow | None:
@@ -58,37 +67,37 @@ def find_by_alias(tables: Tables, alias: str) -> AccountRow | None:
 
 
 def check_handled(
-    account: AccountRow | None, handled: Collection[str]
+    account: AccountRow | None, fenced_ticket: int
 ) -> CommandRejected | None:
-    """Reject a change of an account until its other shards have made that change.
+    """Reject an account's deletion until its other shards have erased its orders.
 
-    The rejection gives the balancer all that it needs to change those shards.
+    The rejection gives the balancer all that it needs for that.
     """
-    if account is None or set(names_of(account)) <= set(handled):
+    if account is None or account.last_ticket == fenced_ticket:
         return None
     return CommandRejected(
         "conflict",
-        "This account has orders on other shards, which must be changed first.",
+        "This account has orders on other shards, which must be erased first.",
         {
             "reason": UNHANDLED,
             "shards": names_of(account),
             "alias": alias_of(account),
-            "email": account.email,
+            "ticket": account.last_ticket,
         },
     )
 
 
 @contextmanager
-def unavailable_without_balancer(handled: Collection[str] | None) -> Iterator[None]:
+def unavailable_without_balancer(fenced_ticket: int | None) -> Iterator[None]:
     """Raise ``unavailable`` if other shards must change, and the caller cannot do that.
 
-    :param handled: The call's ``handled_shards``. It is None if the call was sent
-        straight to the shard, or by a balancer of the previous release.
+    :param fenced_ticket: The call's argument. It is None if the call was sent straight
+        to the shard, or by a balancer of the previous release.
     """
     try:
         yield
     except ApiError as error:
-        if handled is not None or error.details.get("reason") != UNHANDLED:
+        if fenced_ticket is not None or error.details.get("reason") != UNHANDLED:
             raise
         raise ApiError(
             "unavailable",

@@ -21,7 +21,6 @@ from cartnet.shop.accounts.commands import (
     RevokeResets,
     SetPassword,
 )
-from cartnet.shop.accounts.other_shards import check_handled
 from cartnet.shop.accounts.tables import AccountRow, ResetTokenRow
 from cartnet.shop.carts import read_ahead
 from cartnet.shop.carts.tables import CartRow
@@ -142,8 +141,6 @@ def _change_email(
     account = accounts.find(tables, command.username)
     if account is None:
         return accounts.UNKNOWN_ACCOUNT
-    if command.email and (rejection := check_handled(account, command.handled_shards)):
-        return rejection
     if command.replaces not in (None, account.email or ""):
         return EMAIL_CHANGED_MEANWHILE
     if command.email != account.email:

@@ -44,6 +44,7 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
     :ivar other_shards: The names of the other shards that may have orders of the
         account, separated by spaces, or null.
     :ivar alias: The name under which it owns those orders, or null.
+    :ivar last_ticket: The number of its latest attempt to keep such an order, or 0.
     """
 
     username: str
@@ -55,6 +56,7 @@ class AccountRow(msgspec.Struct, frozen=True, gc=False):
     is_checked: Annotated[int, Since(versions.V15)] = 0
     other_shards: Annotated[str | None, Since(versions.V15)] = None
     alias: Annotated[str | None, Since(versions.V15)] = None
+    last_ticket: Annotated[int, Since(versions.V15)] = 0
 
 
 @stored(

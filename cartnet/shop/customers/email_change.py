@@ -1,4 +1,4 @@
-"""Gives an account's new email address to its open orders.
+"""Gives an account's new email address to the open orders that it has placed.
 
 Each order has a command of its own, because it needs its own event and private link.
 The account changes after them, so a retry still finds the orders with the old address.
@@ -35,7 +35,7 @@ async def correct_open_orders(
     new: str,
     by: str | None,
 ) -> None:
-    """Replace the address ``old`` with ``new`` in a user's open orders on this shard.
+    """Replace the address ``old`` with ``new`` in the open orders that a user placed.
 
     :param by: The staff member who changes the address; None if the customer does.
     :raises ApiError: ``unavailable`` while one of these orders is busy.
@@ -82,9 +82,12 @@ def _follows_account(
 
     A change that failed halfway leaves an address that the account never had. Such an
     order is recognised by its latest correction, which its customer has made.
+
+    An assigned order never follows. Its private link or a mistake of staff is enough to
+    get it, and neither must let an account take the mails and the link from the buyer.
     """
     email = contacts.buyer_email(order.contact)
-    if email in (None, contacts.fold_email(new)):
+    if order.is_assigned or email in (None, contacts.fold_email(new)):
         return False
     if old is not None and email == contacts.fold_email(old):
         return True

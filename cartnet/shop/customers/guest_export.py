@@ -44,6 +44,7 @@ from cartnet.shop.withdrawals.calls import (
 if TYPE_CHECKING:
     from cartnet.shop.api.call import Call
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.product_reviews.results import OwnProductReview
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.withdrawals.results import Withdrawal
@@ -169,9 +170,10 @@ class GuestExport(Export):
     """Exports the guests' orders and the withdrawals that have one email address."""
 
     def __init__(
-        self, routes: Routes, context: RequestContext[ExportGuestArgs]
+        self, routes: Routes, context: RequestContext[ExportGuestArgs], ids: ShardIds
     ) -> None:
         super().__init__(routes, context)
+        self._ids = ids
         self._email = context.args.email
 
     async def read_page(self) -> GuestData:
@@ -190,7 +192,8 @@ class GuestExport(Export):
         if not is_guest_with(order.user, order.contact, self._email):
             return False
         forwarder, deadline = self._routes.forwarder, self._context.deadline
-        return not await aliases.is_in_use(forwarder, order.user, deadline)
+        shard = await self._ids.of_order(order.id, deadline)
+        return not await aliases.is_in_use(forwarder, order.user, shard, deadline)
 
     @override
     async def _is_own_withdrawal(self, withdrawal: Withdrawal) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -20,12 +20,11 @@ from cartnet.shop.unsubscribes.results import FoundUnsubscribe
 from cartnet.shop.unsubscribes.sweep import erase_unsubscribe, read_order_unsubscribe
 
 if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import Client
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
-
-T = TypeVar("T")
 
 
 class GuestRoutes:
@@ -45,7 +44,7 @@ class GuestRoutes:
         self, context: RequestContext[calls.ExportGuestArgs]
     ) -> GuestData:
         await self._routes.require_right(context)
-        return await GuestExport(self._routes, context).read_page()
+        return await GuestExport(self._routes, context, self._ids).read_page()
 
     async def _export_account(
         self, context: RequestContext[calls.ExportAccountArgs]
@@ -74,24 +73,33 @@ class GuestRoutes:
         """Erase a guest's orders on all shards, unless any of them is still open."""
         await self._routes.require_right(context)
         email, deadline = context.args.email, context.deadline
-        lists = await self._ask_all(calls.LIST_OPEN_GUEST_ORDERS(email), deadline)
-        abandoned = [
-            alias
-            for each in lists
-            for alias in each.aliases
-            if not await aliases.is_in_use(self._routes.forwarder, alias, deadline)
-        ]
-        args = calls.GuestOrdersArgs(email, tuple(abandoned))
-        if abandoned:
-            lists = await self._ask_all(
-                calls.LIST_OPEN_GUEST_ORDERS.bind(args), deadline
-            )
-        if ids := [order for each in lists for order in each.orders]:
+        shards = await self._routes.forwarder.shards.all(deadline)
+        plans = await gather(self._plan(shard, email, deadline) for shard in shards)
+        if ids := [order for _, still_open in plans for order in still_open]:
             has_open_orders("guest", ids[:OPEN_ORDERS_LISTED_MAX]).raise_()
         # The record goes first. If that fails, staff still find the guest to try again.
         await erase_unsubscribe(self._routes.forwarder, email, deadline)
-        counts = await self._ask_all(calls.ERASE_GUEST_ORDERS.bind(args), deadline)
+        counts = await gather(
+            _ask(shard, calls.ERASE_GUEST_ORDERS.bind(args), deadline)
+            for shard, (args, _) in zip(shards, plans, strict=True)
+        )
         return ErasedOrders(sum([each.erased for each in counts]))
+
+    async def _plan(
+        self, shard: Client, email: str, deadline: float
+    ) -> tuple[calls.GuestOrdersArgs, tuple[str, ...]]:
+        """Return the selection of a guest's orders on a shard, and the open ones."""
+        found = await _ask(shard, calls.LIST_OPEN_GUEST_ORDERS(email), deadline)
+        forwarder = self._routes.forwarder
+        abandoned = [
+            alias
+            for alias in found.aliases
+            if not await aliases.is_in_use(forwarder, alias, shard, deadline)
+        ]
+        args = calls.GuestOrdersArgs(email, tuple(abandoned))
+        if abandoned:
+            found = await _ask(shard, calls.LIST_OPEN_GUEST_ORDERS.bind(args), deadline)
+        return args, found.orders
 
     async def _erase_order(
         self, context: RequestContext[calls.OrderDataArgs]
@@ -99,14 +107,11 @@ class GuestRoutes:
         await self._routes.require_right(context)
         call, deadline = calls.ERASE_ORDER.bind(context.args), context.deadline
         shard = await self._ids.of_order(context.args.order, deadline)
-        read = GET_ORDER(order=context.args.order)
-        order = await send(shard.call, read, resend=True, deadline=deadline)
-        if await aliases.is_in_use(self._routes.forwarder, order.user, deadline):
+        order = await _ask(shard, GET_ORDER(order=context.args.order), deadline)
+        if await aliases.is_in_use(self._routes.forwarder, order.user, shard, deadline):
             HAS_ACCOUNT.raise_()
-        return await send(shard.call, call, resend=True, deadline=deadline)
+        return await _ask(shard, call, deadline)
 
-    async def _ask_all(self, call: BoundCall[T], deadline: float) -> list[T]:
-        shards = await self._routes.forwarder.shards.all(deadline)
-        return await gather(
-            send(shard.call, call, resend=True, deadline=deadline) for shard in shards
-        )
+
+async def _ask[T](shard: Client, call: BoundCall[T], deadline: float) -> T:
+    return await send(shard.call, call, resend=True, deadline=deadline)

@@ -42,7 +42,7 @@ def _delete(
     tables: Tables, index: int, now: int, command: DeleteAccount
 ) -> CommandResult:
     account = accounts.find(tables, command.username)
-    if unhandled := check_handled(account, command.handled_shards):
+    if unhandled := check_handled(account, command.fenced_ticket):
         # Open orders come first, so that a refused deletion erases nothing anywhere.
         still_open = deletion.find_obstacles(tables, now, command.username)
         ids = [order.order_id for order in still_open]

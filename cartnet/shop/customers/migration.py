@@ -21,14 +21,13 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.customers import deletion, guest_data, typed_references
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.results import Buyer
 from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.orders import contacts, events, owners
+from cartnet.shop.orders import contacts, owners
 from cartnet.shop.orders.copies import is_addition, original_of
 from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.rules import INDEX_MAX
@@ -37,11 +36,6 @@ from cartnet.shop.sessions.users import GUEST_PREFIX
 
 _ORDERS_PER_READ: Final = 2_000
 _STEPS_AT_ONCE_MAX: Final = 32
-
-_PLACED_BY_BUYER: Final = (
-    "buyer_email = ? AND contact IS NOT NULL AND staff_entry IS NULL LIMIT 1"
-)
-"""The SQL condition for an order that shows that an address's buyer is not erased."""
 
 
 @stored("order_migration", "id")
@@ -151,7 +145,7 @@ def _migrate(tables: Tables, index: int, now: int, command: MigrateOrder) -> Mig
         return Migrated("skipped")
     if original.username == GUEST_PREFIX:
         return _erase_copy(tables, now, order)
-    return _transfer_copy(tables, order, original)
+    return _transfer_copy(tables, order)
 
 
 def _clean(tables: Tables, now: int, order: OrderRow) -> Migrated:
@@ -167,13 +161,11 @@ def _clean(tables: Tables, now: int, order: OrderRow) -> Migrated:
     return Migrated("cleaned")
 
 
-def _transfer_copy(tables: Tables, copy: OrderRow, original: OrderRow) -> Migrated:
+def _transfer_copy(tables: Tables, copy: OrderRow) -> Migrated:
     """Pass a copy to its original's owner, unless it is addressed to somebody else."""
-    account = tables.get(AccountRow, original.username)
-    known = None, _email_of(original), _fold(account.email if account else None)
     assert copy.staff_entry is not None, "only staff make copies"
     assigned = owners.assign(tables, copy, decode_entry(copy.staff_entry))
-    if assigned.username == copy.username or _email_of(copy) not in known:
+    if assigned.username == copy.username:
         return Migrated("skipped")
     copy = replace(copy, is_assigned=assigned.is_assigned)
     owners.transfer(tables, copy, assigned.username)
@@ -186,7 +178,7 @@ def _erase_copy(tables: Tables, now: int, copy: OrderRow) -> Migrated:
         not _is_linked(copy)
         or guest_data.is_open(tables, now, copy)
         or _is_owed_on_delivery(tables, now, copy)
-        or _may_be_for_another(tables, copy)
+        or not _is_for_erased_buyer(tables, copy)
     ):
         return Migrated("skipped")
     deletion.anonymise(tables, now, [copy])
@@ -200,47 +192,37 @@ def _is_owed_on_delivery(tables: Tables, now: int, order: OrderRow) -> bool:
     return is_unpaid and bool(tables.select(OrderRow, recent, order.log_index, since))
 
 
-def _may_be_for_another(tables: Tables, copy: OrderRow) -> bool:
-    """Return whether a copy may be another person's than its erased original was.
+def _is_for_erased_buyer(tables: Tables, copy: OrderRow) -> bool:
+    """Return whether a linked copy is known to be for its erased original's buyer.
 
-    The original's address is gone, so this looks for other signs.
+    Only an invoice or a credit note still has the email address of an erased order.
     """
     ancestors = [original_of(tables, copy)]
     while _is_linked(ancestors[-1]):
         ancestors.append(original_of(tables, ancestors[-1]))
-    if (email := _email_of(copy)) is not None:
-        # An order that staff entered was a guest's. Its erasure included all orders
-        # with its address, so a copy that is left has another.
-        if ancestors[-1].staff_entry is not None:
-            return True
-        if invoiced := _invoiced_emails(tables, ancestors):
-            return email not in invoiced
-        if tables.select(OrderRow, _PLACED_BY_BUYER, email):
-            return True
-    return any(event.what == "corrected" for event in events.history(tables, copy))
+    # An order that staff entered was a guest's. Erasing a guest includes all orders
+    # with the address, so a copy that is left was not meant to go.
+    if ancestors[-1].staff_entry is not None:
+        return False
+    email = contacts.decode_stored(copy.contact).email
+    erased = [order for order in ancestors if order.username == GUEST_PREFIX]
+    invoiced = filter(None, [_invoiced_email(tables, order) for order in erased])
+    return bool(
+        email and contacts.fold_term(email) in map(contacts.fold_term, invoiced)
+    )
 
 
-def _invoiced_emails(tables: Tables, orders: list[OrderRow]) -> set[str | None]:
-    """Return the buyers' addresses on the latest documents of some orders."""
-    emails = set()
-    for order in orders:
-        rows = tables.select(DocumentRow, documents.BY_ORDER, order.log_index)
-        if rows and rows[-1].buyer is not None:
-            emails.add(_fold(msgspec.json.decode(rows[-1].buyer, type=Buyer).email))
-    return emails
+def _invoiced_email(tables: Tables, order: OrderRow) -> str | None:
+    """Return the buyer's address on an order's latest document, if there is one."""
+    rows = tables.select(DocumentRow, documents.BY_ORDER, order.log_index)
+    if not rows or rows[-1].buyer is None:
+        return None
+    return msgspec.json.decode(rows[-1].buyer, type=Buyer).email
 
 
 def _is_linked(order: OrderRow) -> bool:
     """Return whether an order is an addition, an exchange or a successor."""
     return bool(order.is_follow_up) or is_addition(order)
-
-
-def _email_of(order: OrderRow) -> str | None:
-    return _fold(contacts.decode_stored(order.contact).email)
-
-
-def _fold(email: str | None) -> str | None:
-    return contacts.fold_term(email) if email else None
 
 
 SHARD: Final = Part((MigrationRow,), (_migrate, _record))

@@ -6,5 +6,5 @@ Read in this order::
     rules.py           the commands that give an order to an account, and their rules
     handlers.py        handles these calls in a shard
     routes.py          routes ``keep_order``, and merges an account's lists of orders
-    account_routes.py  deletes an account, or changes its address, on all its shards
+    account_routes.py  deletes an account on all its shards
 """

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
+import msgspec
+
 from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
-    Email,
     LinkSecret,
     OrderId,
     OrdersLimit,
@@ -18,14 +19,14 @@ from cartnet.shop.api.field_types import (
 )
 from cartnet.shop.customers.results import OpenOrders
 from cartnet.shop.orders.results import Orders, PlacedOrder
-from cartnet.shop.sessions.users import AccountDetails
 from cartnet.shop.shards.calls import ShardName
 
 
 class KeepOrderArgs(Arguments, frozen=True):
     """The arguments of ``keep_order``.
 
-    Only balancers may set ``alias``, which replaces the session on another shard.
+    Only balancers may set ``alias`` and ``ticket``, which replace the session on
+    another shard.
 
     :ivar access_key: The secret in the order's private link.
     """
@@ -33,10 +34,18 @@ class KeepOrderArgs(Arguments, frozen=True):
     order: Logged[OrderId]
     access_key: LinkSecret
     alias: Trusted[SingleLine] | None = None
+    ticket: Trusted[int] | None = None
 
 
 class AddOtherShardArgs(Arguments, frozen=True):
     shard: ShardName
+
+
+class Ticket(msgspec.Struct, frozen=True):
+    """An account's permission for one attempt to keep an order on another shard."""
+
+    alias: str
+    number: int
 
 
 class OwnerArgs(Arguments, frozen=True):
@@ -52,12 +61,10 @@ class ListOwnedArgs(OwnerArgs, frozen=True):
     before: PageCursor | None = None
 
 
-class ChangeEmailArgs(OwnerArgs, frozen=True):
-    """An account's change of address, which the staff member ``staff`` may make."""
+class FenceAliasArgs(OwnerArgs, frozen=True):
+    """Selects an alias, and the last of its tickets to refuse."""
 
-    new: Email
-    old: str | None = None
-    staff: SingleLine | None = None
+    ticket: int
 
 
 KEEP_ORDER: Final = Call(
@@ -80,7 +87,7 @@ ADD_OTHER_SHARD: Final = Call(
     "add_other_shard",
     AddOtherShardArgs,
     "replica",
-    response=AccountDetails,
+    response=Ticket,
     group="shard",
     since=versions.V15,
 )
@@ -96,24 +103,13 @@ LIST_OWNED_ORDERS: Final = Call(
     since=versions.V15,
 )
 
-LIST_OPEN_OWNED_ORDERS: Final = Call(
-    "list_open_owned_orders",
-    OwnerArgs,
+FENCE_ALIAS: Final = Call(
+    "fence_alias",
+    FenceAliasArgs,
     "replica",
     response=OpenOrders,
-    is_read=True,
     group="shard",
     since=versions.V15,
 )
 
-CHANGE_OWNED_EMAIL: Final = Call(
-    "change_owned_email", ChangeEmailArgs, "replica", group="shard", since=versions.V15
-)
-
-CALLS: Final = (
-    KEEP_ORDER,
-    ADD_OTHER_SHARD,
-    LIST_OWNED_ORDERS,
-    LIST_OPEN_OWNED_ORDERS,
-    CHANGE_OWNED_EMAIL,
-)
+CALLS: Final = (KEEP_ORDER, ADD_OTHER_SHARD, LIST_OWNED_ORDERS, FENCE_ALIAS)

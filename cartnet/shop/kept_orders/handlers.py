@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Final
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.customers.deletion import find_obstacles
-from cartnet.shop.customers.email_change import correct_open_orders
 from cartnet.shop.customers.results import OpenOrders
 from cartnet.shop.kept_orders import calls, rules
 from cartnet.shop.orders import rules as orders
@@ -17,7 +16,6 @@ from cartnet.shop.orders.results import Orders, PlacedOrder, as_placed
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.orders.views import for_customer, for_download
-from cartnet.shop.sessions.users import AccountDetails
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -40,14 +38,15 @@ class KeptOrderHandlers:
         dispatcher.serve(calls.ADD_OTHER_SHARD, self._add_shard)
         dispatcher.serve(GET_OWNED_ORDER, self._get)
         dispatcher.serve(calls.LIST_OWNED_ORDERS, self._list)
-        dispatcher.serve(calls.LIST_OPEN_OWNED_ORDERS, self._list_open)
-        dispatcher.serve(calls.CHANGE_OWNED_EMAIL, self._change_email)
+        dispatcher.serve(calls.FENCE_ALIAS, self._fence)
 
     async def _keep(self, context: RequestContext[calls.KeepOrderArgs]) -> PlacedOrder:
         """Keep an order. A wrong key, or a repeated call, adds nothing to the log."""
         args, dispatcher = context.args, self._dispatcher
         session = None if args.alias else dispatcher.session_hash(context)
-        command = rules.KeepOrder(args.order, args.access_key, session, args.alias)
+        command = rules.KeepOrder(
+            args.order, args.access_key, session, args.alias, args.ticket or 0
+        )
         now = dispatcher.store.now()
 
         def find_kept(tables: Tables) -> PlacedOrder | None:
@@ -65,12 +64,12 @@ class KeptOrderHandlers:
 
     async def _add_shard(
         self, context: RequestContext[calls.AddOtherShardArgs]
-    ) -> AccountDetails:
+    ) -> calls.Ticket:
         session = self._dispatcher.session_hash(context)
         command = rules.AddOtherShard(session, context.args.shard)
-        account = await self._dispatcher.propose(command, context.deadline)
-        assert isinstance(account, AccountDetails)
-        return account
+        ticket = await self._dispatcher.propose(command, context.deadline)
+        assert isinstance(ticket, calls.Ticket)
+        return ticket
 
     async def _get(self, context: RequestContext[OwnedOrderArgs]) -> PlacedOrder:
         args = context.args
@@ -83,7 +82,10 @@ class KeptOrderHandlers:
             context, lambda tables: _read_page(tables, context.args)
         )
 
-    async def _list_open(self, context: RequestContext[calls.OwnerArgs]) -> OpenOrders:
+    async def _fence(self, context: RequestContext[calls.FenceAliasArgs]) -> OpenOrders:
+        """Refuse an alias's tickets so far, and then list its open orders."""
+        command = rules.FenceAlias(context.args.owner, context.args.ticket)
+        await self._dispatcher.propose(command, context.deadline)
         now = self._dispatcher.store.now()
 
         def query(tables: Tables) -> OpenOrders:
@@ -92,15 +94,6 @@ class KeptOrderHandlers:
             return OpenOrders(tuple([order.order_id for order in found]))
 
         return await self._dispatcher.read_linearizable(context, query)
-
-    async def _change_email(
-        self, context: RequestContext[calls.ChangeEmailArgs]
-    ) -> object:
-        args = context.args
-        await correct_open_orders(
-            self._dispatcher, context, args.owner, args.old, args.new, args.staff
-        )
-        return {}
 
 
 def _read_order(tables: Tables, owner: str, order: str) -> PlacedOrder:

@@ -10,7 +10,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.kept_orders import calls
-from cartnet.shop.kept_orders.rules import HAS_ACCOUNT, NO_ACCOUNT
+from cartnet.shop.kept_orders.rules import FENCED_REASON, HAS_ACCOUNT, NO_ACCOUNT
 from cartnet.shop.orders import calls as order_calls
 from cartnet.shop.orders.merged_pages import Page, merge_pages
 from cartnet.shop.orders.other_shards import (
@@ -57,39 +57,47 @@ class KeptOrderRoutes:
             return await send_raw(
                 home.call, own, session=session, resend=True, deadline=deadline
             )
-        alias = await self._add_shard(context, shard)
-        call = calls.KEEP_ORDER(args.order, args.access_key, alias)
-        return await send_raw(shard.call, call, resend=True, deadline=deadline)
+        await self._check_keeping(context, shard)
+        return await self._keep_elsewhere(context, shard)
 
-    async def _add_shard(
+    async def _check_keeping(
         self, context: RequestContext[calls.KeepOrderArgs], shard: Client
-    ) -> str:
-        """Record an order's shard in the caller's account, and return its alias.
-
-        The record comes before the transfer, so that an interruption hides no order.
-        It makes the account depend on that shard, so the call is checked first.
-        """
-        args, request, deadline = context.args, context.request, context.deadline
-        account = await read_own_account(self._forwarder, request, deadline)
+    ) -> None:
+        """Refuse a call before it makes an account depend on another shard."""
+        args, deadline = context.args, context.deadline
+        account = await read_own_account(self._forwarder, context.request, deadline)
         if is_guest(account.user):
             NO_ACCOUNT.raise_()
-        alias = account.alias
-        if shard.group.name not in account.other_shards:
-            view = order_calls.VIEW_ORDER(args.order, args.access_key)
-            order = await send(shard.call, view, resend=True, deadline=deadline)
-            # An alias may be the caller's own, if a restore has dropped the record.
-            if not is_guest(order.user or ""):
-                HAS_ACCOUNT.raise_()
-            added = await send(
+        view = order_calls.VIEW_ORDER(args.order, args.access_key)
+        order = await send(shard.call, view, resend=True, deadline=deadline)
+        # An alias looks like a guest, and may be the caller's own.
+        if not is_guest(order.user or ""):
+            HAS_ACCOUNT.raise_()
+
+    async def _keep_elsewhere(
+        self, context: RequestContext[calls.KeepOrderArgs], shard: Client
+    ) -> msgspec.Raw:
+        """Record an order's shard in the caller's account, and then transfer the order.
+
+        The record comes first, so that an interruption hides no order.
+        """
+        args, request, deadline = context.args, context.request, context.deadline
+        while True:
+            ticket = await send(
                 self._forwarder.shard_of(request).call,
                 calls.ADD_OTHER_SHARD(shard.group.name),
                 session=request.session,
                 resend=True,
                 deadline=deadline,
             )
-            alias = added.alias
-        assert alias is not None, "an account with other shards has an alias"
-        return alias
+            call = calls.KEEP_ORDER(
+                args.order, args.access_key, ticket.alias, ticket.number
+            )
+            try:
+                return await send_raw(shard.call, call, resend=True, deadline=deadline)
+            except ApiError as error:
+                if error.details.get("reason") != FENCED_REASON:
+                    raise
 
     async def _get(
         self, context: RequestContext[order_calls.GetOrderArgs]

@@ -6,14 +6,17 @@ import hmac
 from collections import deque
 from typing import Final
 
+import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import other_shards
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.kept_orders.calls import Ticket
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
@@ -33,6 +36,12 @@ HAS_ACCOUNT: Final = CommandRejected(
     "This order belongs to another account. Log in to that one to see it.",
     {"reason": "has_account"},
 )
+FENCED_REASON: Final = "fenced"
+_FENCED: Final = CommandRejected(
+    "conflict",
+    "The account's deletion has begun since this ticket was issued. Get a new ticket.",
+    {"reason": FENCED_REASON},
+)
 _UPGRADING: Final = CommandRejected(
     "unavailable",
     "The shop is still being upgraded. Try again when the upgrade has finished.",
@@ -40,30 +49,50 @@ _UPGRADING: Final = CommandRejected(
 )
 
 
+@stored("alias_fences", "alias")
+class FenceRow(msgspec.Struct, frozen=True, gc=False):
+    """The last ticket of an alias that this shard refuses."""
+
+    alias: str
+    ticket: int
+
+
 class KeepOrder(Command, frozen=True, tag="keep_order"):
     """Give a guest's order and its linked orders to an account. It records no event.
 
     :ivar session: The hash of the account's session, if this is the account's shard.
     :ivar alias: The account's alias, if this is any other shard.
+    :ivar ticket: The number of the ticket that came with ``alias``.
     """
 
     since = versions.V15
-    locks = (Lock.SESSION_ACCOUNT, Lock.ORDER, Lock.LINKED_ORDERS)
+    locks = (Lock.FOLLOW_UPS, Lock.SESSION_ACCOUNT, Lock.ORDER, Lock.LINKED_ORDERS)
 
     order: str
     access_key: str
     session: str | None = None
     alias: str | None = None
+    ticket: int = 0
 
 
 class AddOtherShard(Command, frozen=True, tag="add_other_shard"):
-    """Record that the session's account is about to get an order on another shard."""
+    """Record another shard in the session's account, and issue a ticket for it."""
 
     since = versions.V15
     locks = (Lock.SESSION_ACCOUNT,)
 
     session: str
     shard: str
+
+
+class FenceAlias(Command, frozen=True, tag="fence_alias"):
+    """Refuse an alias's tickets up to ``ticket``, ahead of its account's deletion."""
+
+    since = versions.V15
+    locks = (Lock.FOLLOW_UPS,)
+
+    alias: str
+    ticket: int
 
 
 def find_order(
@@ -76,6 +105,8 @@ def find_order(
             return UNAUTHENTICATED
         if is_guest(owner):
             return NO_ACCOUNT
+    elif _is_fenced(tables, owner, command.ticket):
+        return _FENCED
     order = orders.by_id(tables, command.order)
     if order is None or order.username == GUEST_PREFIX:
         return UNKNOWN
@@ -86,6 +117,11 @@ def find_order(
     if order.placed_at is None:
         return PENDING
     return (order, owner) if owners.are_available(tables) else _UPGRADING
+
+
+def _is_fenced(tables: Tables, alias: str, ticket: int) -> bool:
+    fence = tables.get(FenceRow, alias) if owners.are_available(tables) else None
+    return fence is not None and ticket <= fence.ticket
 
 
 def find_unkept(tables: Tables, order: OrderRow, owner: str) -> list[OrderRow]:
@@ -135,7 +171,12 @@ def _add_shard(
         return _UPGRADING
     account = other_shards.with_shard(account, command.shard)
     tables.put(account)
-    return accounts.to_response(tables, account, now)
+    return Ticket(other_shards.alias_of(account), account.last_ticket)
 
 
-SHARD: Final = Part(rules=(_keep, _add_shard))
+def _fence(tables: Tables, index: int, now: int, command: FenceAlias) -> None:
+    if not _is_fenced(tables, command.alias, command.ticket):
+        tables.put(FenceRow(command.alias, command.ticket))
+
+
+SHARD: Final = Part((FenceRow,), (_keep, _add_shard, _fence))

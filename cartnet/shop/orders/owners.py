@@ -51,7 +51,8 @@ def assign(tables: Tables, order: OrderRow, entry: StaffEntry) -> OrderRow:
     """Return the row of an order that staff entered, with the owner that it is to get.
 
     That is the account that staff have picked, or else the owner of its original. The
-    order stays with its own guest if that owner has been erased meanwhile.
+    order stays with its own guest if that owner has been erased meanwhile, or if it is
+    addressed to somebody else.
     """
     if entry.account is not None:
         account = tables.get(AccountRow, entry.account.user)
@@ -64,9 +65,10 @@ def assign(tables: Tables, order: OrderRow, entry: StaffEntry) -> OrderRow:
     if original is None or original.placed_at is None:
         return order  # A plain copy can name an order that is still pending.
     is_linked = order.is_follow_up or entry.ships_with
-    if original.username == GUEST_PREFIX or not (
-        is_linked or _have_same_email(order, original)
-    ):
+    is_same_customer = _have_same_email(order, original) or (
+        is_linked and _suits_account(tables, order, original.username)
+    )
+    if original.username == GUEST_PREFIX or not is_same_customer:
         return order
     is_assigned = original.is_assigned if is_linked else 1
     return replace(order, username=original.username, key=None, is_assigned=is_assigned)
@@ -96,13 +98,22 @@ def release_if_mistaken(tables: Tables, old: OrderRow, corrected: OrderRow) -> O
 
     :return: The corrected order's row.
     """
-    if not old.is_assigned or (email := _email_of(corrected)) in (None, _email_of(old)):
-        return corrected
-    account = tables.get(AccountRow, old.username)
-    if account is not None and contacts.fold_term(account.email or "") == email:
+    if (
+        not old.is_assigned
+        or _have_same_email(old, corrected)
+        or _suits_account(tables, corrected, old.username)
+    ):
         return corrected
     guest = GUEST_PREFIX + sha256(f"released {old.order_id}".encode()).hexdigest()[:32]
     return transfer(tables, replace(corrected, is_assigned=0), guest)
+
+
+def _suits_account(tables: Tables, order: OrderRow, username: str) -> bool:
+    """Return whether an order has an account's email address, or none at all."""
+    if (email := _email_of(order)) is None:
+        return True
+    account = tables.get(AccountRow, username)
+    return account is not None and contacts.fold_term(account.email or "") == email
 
 
 def _have_same_email(one: OrderRow, other: OrderRow) -> bool:

@@ -78,7 +78,7 @@ class OwnerTests(DatabaseTestCase):
         await self.shop.ask("change_account", kim, email="k@example.com", **PASSWORD)
         for order in orders:
             cancelled = await self.shop.staff("cancel_order", order=order["id"])
-            self.assertEqual(cancelled["contact"]["email"], "k@example.com")
+            self.assertEqual(cancelled["contact"]["email"], "kim@example.com")
         await self.other.ask("delete_account", kim, **PASSWORD)
 
         self.assertEqual([await self.owner(each) for each in orders], ["~"] * 3)
@@ -103,6 +103,25 @@ class OwnerTests(DatabaseTestCase):
             owners = {await self.owner(each) for each in (order, earlier, later)}
             self.assertEqual(len(owners), 1)
         self.assertEqual(len(await self.ids(kim) + await self.ids(lee)), 18)
+
+    async def test_keeping_an_order_races_with_the_accounts_deletion(self):
+        await self.open()
+        for user in "ann", "ben", "cat", "dan":
+            session = await self.sign_up(user)
+            orders = [await self.buy_as_guest(session, is_at_home=False) for _ in "12"]
+            for order in orders:
+                await self.shop.staff("cancel_order", order=order["id"])
+            await self.keep(self.shop, session, orders[0])
+
+            kept, _ = await concurrently(
+                [
+                    outcome(self.keep(self.shop, session, orders[1])),
+                    self.other.staff("delete_account", user=user),
+                ]
+            )
+
+            owner = await self.owner(orders[1])
+            self.assertIn(owner, ["~"] if kept == "ok" else ["~", orders[1]["user"]])
 
     async def test_an_order_for_an_account_races_with_its_deletion(self):
         await self.open()

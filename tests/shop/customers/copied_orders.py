@@ -77,8 +77,9 @@ class CopiedOrders:
         self._ship(self._exchange("erased exchange", self._ship(first), "~"))
         second = self._finish(self._buy("erased second", "eve", "~"))
         self._cancel(self._exchange("unsettled exchange", second, None))
-        replaced = self._buy("erased replaced", "eve", "~")
-        successor = self._pay(self._replace("erased successor", replaced, "~"))
+        replaced = self._pay(self._buy("erased replaced", "eve", "~"))
+        paid = {"paid": {"by": "transfer"}, "expected_total": replaced["total"]}
+        successor = self._replace("erased successor", replaced, "~", **paid)
         self._finish(self._add("erased addition of successor", successor, "~"))
         self._ship(successor)
         late = self._cancel(self._buy("paid late", "eve", "~"))
@@ -132,7 +133,7 @@ class CopiedOrders:
     def _enter(self, label: str, owner: str | None, **args: Any) -> Any:
         """Enter an order. Without an ``owner``, the migration must leave it alone."""
         defaults = {"lines": [MUG], "address": POSTAL}
-        if "returned" not in args:
+        if "returned" not in args and "paid" not in args:
             defaults["payment_method"] = "bank_transfer"
         return self._record(label, self.call("create_order", defaults | args), owner)
 
@@ -143,8 +144,10 @@ class CopiedOrders:
     def _add(self, label: str, original: Any, owner: str | None, **args: Any) -> Any:
         return self._copy(label, original, owner, ships_with=original["id"], **args)
 
-    def _replace(self, label: str, original: Any, owner: str | None) -> Any:
-        return self._copy(label, self._cancel(original), owner, replaces=True)
+    def _replace(
+        self, label: str, original: Any, owner: str | None, **args: Any
+    ) -> Any:
+        return self._copy(label, self._cancel(original), owner, replaces=True, **args)
 
     def _exchange(self, label: str, original: Any, owner: str | None) -> Any:
         units = {"order": original["id"], "returned": [MUG], "lines": [MUG]}

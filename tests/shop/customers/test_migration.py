@@ -107,22 +107,26 @@ def test_new_shop_has_nothing_to_migrate(request):
     assert shop.groups["s1"].query(migration.plan_batch) == []
 
 
-@pytest.mark.parametrize(("email", "is_erased"), [("ada", True), ("bob", False)])
-def test_successor_for_another_buyer_is_left_alone(shop, email, is_erased):
-    """The original was never paid, so no invoice tells whose it was."""
-    first = shop.buy()
-    shop.ask("add_to_cart", bob := shop.log_in("s1", "bob"), **MUG)
-    shop.ask("checkout", bob, address=ADDRESS, contact={"email": "bob@example.com"})
-    shop.staff("cancel_order", order=first["id"])
-    buyer = {"address": ADDRESS, "contact": {"email": f"{email}@example.com"}}
-    link = {"copied_from": first["id"], "replaces": True}
-    successor = shop.pay(enter(shop, {"lines": [MUG], **buyer, **link}))
-    shop.staff("mark_order", order=successor["id"], delivery="shipped")
+@pytest.mark.parametrize("is_invoiced", [False, True])
+@pytest.mark.parametrize("email", ["ADA@example.com", "bob@example.com", None])
+def test_only_an_invoice_shows_that_a_copy_is_the_erased_buyers(
+    shop, email, is_invoiced
+):
+    first = shop.pay(shop.buy()) if is_invoiced else shop.buy()
+    buyer = {"address": ADDRESS, "contact": {"email": email} if email else {}}
+    link = {"copied_from": first["id"], "ships_with": first["id"]}
+    addition = shop.pay(enter(shop, {"lines": [MUG], **buyer, **link}))
+    shop.staff("mark_order", order=addition["id"], delivery="shipped")
+    if is_invoiced:
+        shop.staff("mark_order", order=first["id"], delivery="shipped")
+    else:
+        shop.staff("cancel_order", order=first["id"])
+    shop.run(3)
     shop.ask("delete_account", shop.ada, password="correct horse")
-    shop.staff("find_buyers")  # This indexes the orders.
 
     upgrade(shop)
     for command in shop.groups["s1"].query(migration.plan_batch):
         propose(shop, "s1", command)
 
-    assert ("contact" not in reread(shop, successor)) == is_erased
+    is_erased = reread(shop, addition)["user"] == "~"
+    assert is_erased == (is_invoiced and email == "ADA@example.com")

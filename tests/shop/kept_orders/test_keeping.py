@@ -76,10 +76,9 @@ def test_linked_orders_follow_if_they_have_the_same_address(shop, shard):
     assert shop.ids() == {order["id"], addition["id"], successor["id"]}
 
 
-def test_typing_an_additions_address_gives_neither_its_link_nor_the_order(shop, shard):
-    order = shop.buy_as_guest(shard)
+def test_typing_an_additions_address_gives_neither_its_link_nor_the_order(shop):
+    order = shop.buy()
     shop.add_to(order, "bob@example.com")
-    shop.keep(order)
 
     shop.ask("change_account", shop.ada, email="bob@example.com", **PASSWORD)
 
@@ -147,14 +146,27 @@ def test_a_reused_username_reveals_no_order(shop, shard):
     assert shop.ids() == {other["id"]}
 
 
-def test_a_new_address_reaches_the_open_order(shop, shard):
-    order = shop.kept(shard)
+def test_the_keeper_cannot_take_the_mails_or_the_link_from_the_buyer(shop, shard):
+    order = shop.keep(shop.buy_as_guest(shard), shop.bob)
+    copy = enter(shop, draft(shop, order)["arguments"])
+    links = [link(shop, each) for each in (order, shop.add_to(order), copy)]
 
-    shop.ask("change_account", shop.ada, email="new@example.com", **PASSWORD)
+    for email in EMAIL, "bob@example.com":
+        shop.ask("change_account", shop.bob, email=email, **PASSWORD)
 
-    changed = shop.ask("get_order", shop.ada, order=order["id"])
-    assert changed["contact"]["email"] == "new@example.com"
-    assert changed["access_key"] != order["access_key"]
+    for each in links:
+        assert shop.ask("view_order", **each)["contact"]["email"] == EMAIL
+
+
+def test_an_order_from_the_guests_own_session_follows_the_new_account(shop):
+    guest = shop.ask("create_guest")["session"]
+    order, login = shop.buy(guest), {"username": "kim", **PASSWORD}
+    shop.ask("create_account", guest, email=EMAIL, keep_orders=True, **login)
+    kim = shop.ask("login", **login)["session"]
+
+    shop.ask("change_account", kim, email="new@example.com", **PASSWORD)
+
+    assert reread(shop, order)["contact"]["email"] == "new@example.com"
 
 
 def test_a_guests_idempotency_key_is_not_carried_over(shop, shard):

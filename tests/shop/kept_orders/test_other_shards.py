@@ -6,11 +6,13 @@ import pytest
 from twisted.internet.defer import fail, succeed
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.accounts import rules as account_rules
+from cartnet.shop.accounts.commands import DeleteAccount
 from cartnet.shop.kept_orders.rules import KeepOrder
 from cartnet.shop.shards.clients import ShardClients
 from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of
-from tests.shop.staff_orders.entries import MUG, enter, link, reread
+from tests.shop.staff_orders.entries import MUG, enter, reread
 
 NEW = {"email": "new@example.com", **PASSWORD}
 
@@ -48,7 +50,7 @@ def test_pages_list_each_order_once_and_newest_first(shop, limit):
     assert times == sorted(times, reverse=True)
 
 
-def test_a_shard_that_is_down_is_named_and_blocks_changes(shop, monkeypatch):
+def test_a_shard_that_is_down_is_named_and_blocks_the_deletion(shop, monkeypatch):
     order, own = shop.kept("s2"), shop.buy()
     take_down(monkeypatch, "s2")
 
@@ -56,8 +58,7 @@ def test_a_shard_that_is_down_is_named_and_blocks_changes(shop, monkeypatch):
 
     assert page == {"orders": [own], "next": None, "missing_shards": ["s2"]}
     assert code_of(shop.ask, "get_order", shop.ada, order=order["id"]) == "unavailable"
-    assert code_of(shop.ask, "change_account", shop.ada, **NEW) == "unavailable"
-    assert reread(shop, own)["contact"]["email"] == EMAIL
+    assert shop.ask("change_account", shop.ada, **NEW)["email"] == NEW["email"]
     shop.finish(own)
     assert code_of(shop.ask, "delete_account", shop.ada, **PASSWORD) == "unavailable"
     assert reread(shop, own)["user"] == "ada"
@@ -89,14 +90,12 @@ def test_an_open_order_at_home_protects_those_elsewhere(shop):
     assert "contact" in reread(shop, order)
 
 
-@pytest.mark.parametrize(
-    ("call", "args"), [("delete_account", PASSWORD), ("change_account", NEW)]
-)
-def test_a_call_straight_to_the_shard_changes_nothing(shop, call, args):
+def test_a_deletion_straight_to_the_shard_changes_nothing(shop):
     shop.finish(shop.kept("s2"))
 
+    deadline = shop.clock.seconds() + 1
     sent = shop.clients["s1"].call(
-        call, args, session=shop.ada, resend=True, deadline=shop.clock.seconds() + 1
+        "delete_account", PASSWORD, session=shop.ada, resend=True, deadline=deadline
     )
     codes = []
     sent.addErrback(lambda failure: codes.append(failure.value.code))
@@ -130,21 +129,102 @@ def test_an_interrupted_call_leaves_one_owner(shop, monkeypatch, failing, is_app
     assert shop.ids() == both
 
 
-def test_an_order_that_outlives_its_account_is_erased_as_a_guests(shop):
-    shop.finish(first := shop.kept("s2"))
-    shop.finish(late := shop.buy_as_guest("s2"))
-    shop.ask("delete_account", shop.ada, **PASSWORD)
-    store = shop.groups["s2"].members["s2r0"]
-    store.propose(KeepOrder(**link(shop, late), alias=first["user"]))
-    shop.run(1)
+def before_command(shop, shard, kind, action):
+    """Call ``action`` once, when a shard is about to propose a command of a kind."""
+    dispatcher = shop.calls[shard]._dispatcher
+    propose = dispatcher.propose
 
+    async def intercept(command, deadline):
+        if isinstance(command, kind):
+            dispatcher.propose = propose
+            action()
+        return await propose(command, deadline)
+
+    dispatcher.propose = intercept
+
+
+def delete_ada(shop):
+    return shop.ask("delete_account", shop.ada, **PASSWORD)
+
+
+def test_a_keep_that_a_deletion_overtakes_leaves_the_order_to_its_guest(shop):
+    shop.finish(shop.kept("s2"))
+    late = shop.buy_as_guest("s2")
+    before_command(shop, "s2", KeepOrder, lambda: delete_ada(shop))
+
+    assert code_of(shop.keep, late) == "unauthenticated"
+
+    assert reread(shop, late)["user"] == late["user"]
+
+
+def test_a_keep_outlasts_a_deletion_that_is_refused(shop):
+    shop.kept("s2")
+    late = shop.buy_as_guest("s2")
+    before_command(shop, "s2", KeepOrder, lambda: code_of(delete_ada, shop))
+
+    shop.keep(late)
+
+    assert late["id"] in shop.ids()
+
+
+@pytest.mark.parametrize("is_open", [False, True])
+def test_a_deletion_covers_an_order_that_is_kept_before_its_last_step(shop, is_open):
+    shop.finish(shop.kept("s2"))
+    late = shop.buy_as_guest("s2")
+    if not is_open:
+        shop.finish(late)
+
+    def keep_before_last_step():
+        before_command(shop, "s1", DeleteAccount, lambda: shop.keep(late))
+
+    before_command(shop, "s2", DeleteAccount, keep_before_last_step)
+
+    if is_open:
+        assert code_of(delete_ada, shop) == "conflict"
+        assert shop.ids() == {late["id"]}
+    else:
+        delete_ada(shop)
+        assert reread(shop, late)["user"] == "~"
+
+
+def delete_while_lost(shop, monkeypatch):
+    with monkeypatch.context() as patch:
+        take_down(patch, "s2", reason="account_lost")
+        delete_ada(shop)
+
+
+def forget_shard(shop, monkeypatch):
+    """Act as a restore from a time when the account knew only of a third shard."""
+    monkeypatch.setattr(account_rules, "names_of", lambda _: ("s3",))
+
+
+@pytest.mark.parametrize("orphan", [delete_while_lost, forget_shard])
+def test_an_order_that_no_account_knows_counts_as_a_guests(shop, monkeypatch, orphan):
+    shop.finish(first := shop.kept("s2"))
+    unpaid = shop.kept("s2")
+    orphan(shop, monkeypatch)
+
+    exported = shop.staff("export_guest", email=EMAIL)["orders"]
+    assert {each["id"] for each in exported} == {first["id"], unpaid["id"]}
+    assert shop.staff("find_buyers", text=EMAIL)["buyers"]
+    assert code_of(shop.staff, "erase_guest", email=EMAIL) == "conflict"
+    assert shop.staff("erase_order", order=first["id"]) == {"erased": 1}
+
+    shop.skip(unpaid["pay_by"] - unpaid["placed_at"] + 1)
+
+    assert reread(shop, unpaid)["status"] == "cancelled"
+    assert shop.staff("erase_guest", email=EMAIL) == {"erased": 1}
+
+
+def test_a_reused_username_does_not_get_an_order_that_was_left(shop, monkeypatch):
+    shop.kept("s2")
+    delete_while_lost(shop, monkeypatch)
+    shop.run(1)
     shop.ada = shop.log_in("s1", "ada")
-    shop.finish(other := shop.kept("s2"))
+
+    other = shop.kept("s2")
 
     assert shop.ids() == {other["id"]}
-    assert reread(shop, late)["user"] == first["user"]
-    shop.staff("erase_guest", email=EMAIL)
-    assert reread(shop, late)["user"] == "~"
 
 
 def test_a_guests_data_leaves_out_the_orders_of_an_account(shop):

@@ -76,12 +76,29 @@ def test_a_name_that_is_reused_during_the_checkout_gets_no_order(shop, monkeypat
 
 def test_linked_orders_inherit_the_owner_and_refuse_another(shop):
     order = shop.buy()
-    addition = shop.add_to(order, "gift@example.com")
+    addition = shop.add_to(order, EMAIL.upper())
     cancel(shop, order)
     arguments = draft(shop, order)["arguments"]
 
     assert code_of(enter, shop, arguments, user="kim") == "bad_request"
     assert [addition["user"], enter(shop, arguments)["user"]] == ["ada", "ada"]
+
+
+@pytest.mark.parametrize(
+    ("contact", "is_inherited"),
+    [({"email": "bob@example.com"}, False), ({"email": EMAIL}, True), ({}, True)],
+)
+def test_a_linked_order_for_a_stranger_is_a_guests(shop, contact, is_inherited):
+    """The order has neither address, and the account has ``EMAIL``."""
+    order = shop.correct(shop.buy(), "work@example.com")
+    added = {"copied_from": order["id"], "ships_with": order["id"]}
+    addition = enter(shop, PHONE_ORDER, contact=contact, **added)
+    cancel(shop, order)
+
+    successor = enter(shop, draft(shop, order)["arguments"], contact=contact)
+
+    linked = {addition["id"], successor["id"]} if is_inherited else set()
+    assert shop.ids() == {order["id"], *linked}
 
 
 def test_a_plain_copy_inherits_only_with_the_same_address(shop):

@@ -32,9 +32,10 @@ class OwnersModel:
         elif original is None or original.purchase is None or original.is_erased:
             return
         elif order.follows or order.entry.get("ships_with"):
-            self._transfer(
-                name, original.present_owner, is_assigned=original.is_assigned
-            )
+            owner = original.present_owner
+            known = "", email_of(original), self.emails.get(owner, "").lower()
+            if email_of(order) in known:
+                self._transfer(name, owner, is_assigned=original.is_assigned)
         elif email_of(order) and email_of(order) == email_of(original):
             self._transfer(name, original.present_owner, is_assigned=True)
 

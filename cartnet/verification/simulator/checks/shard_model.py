@@ -84,6 +84,8 @@ class ShardModel(LogModel):
         match kind:
             case "note_ahead" | "record_currency" | "revoke_resets" | "add_other_shard":
                 pass
+            case "fence_alias":
+                pass  # The model follows the outcome of keep_order.
             case "change_account":
                 if not is_refused:
                     self._owners.emails[command["username"]] = command["email"] or ""
