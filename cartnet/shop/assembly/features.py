@@ -242,7 +242,7 @@ FEATURES: Final = (
         inventory=catalogue_machine.INVENTORY,
         in_inventory=lambda i: CatalogueHandlers(i.dispatcher),
         in_router=lambda r: CatalogueRoutes(
-            r.routes, r.tracker, r.environment, r.logger
+            r.routes, r.tracker, r.settings, r.environment, r.logger
         ),
     ),
     Feature(

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
+    from cartnet.shop.settings.cache import SettingsCache
 
 WATCHED_ITEMS_MAX: Final = 50_000
 """The maximum number of distinct items that the clients of one balancer or web server
@@ -61,6 +62,7 @@ class _ItemSubscription(FeedSubscription):
     :ivar removed: The ids that the subscriber was last told are removed.
     :ivar revision: The revision in the last event; None before the first one.
     :ivar stale: Whether the last event was marked as stale.
+    :ivar closed: The last value of ``closed`` that was sent, if any.
     """
 
     def __init__(
@@ -73,6 +75,7 @@ class _ItemSubscription(FeedSubscription):
         self.removed: set[str] = set()
         self.revision: int | None = None
         self.stale = False
+        self.closed: bool | None = None
         self.sent_at = float("-inf")
 
     def _on_change(self, ids: Sequence[str]) -> None:
@@ -85,13 +88,20 @@ class _ItemSubscription(FeedSubscription):
 
 
 class ItemFeed(Feed[_ItemSubscription]):
-    """Sends each subscriber the values of its items, and then their changes."""
+    """Sends each subscriber the values of its items, and then their changes.
+
+    It also says whether the shop is closed, so that waiting pages need not ask.
+    """
 
     keep_alive_seconds = TICK_SECONDS
 
-    def __init__(self, tracker: ItemTracker, clock: IReactorTime) -> None:
+    def __init__(
+        self, tracker: ItemTracker, settings: SettingsCache, clock: IReactorTime
+    ) -> None:
         super().__init__(clock)
         self._tracker = tracker
+        self._settings = settings
+        settings.listen(self._keep_alive)
 
     def subscribe(
         self, ids: Sequence[str], sink: Sink, *, hidden: bool = False
@@ -148,7 +158,7 @@ class ItemFeed(Feed[_ItemSubscription]):
     def _keep_alive(self) -> None:
         """Send the postponed changes.
 
-        Send an empty event if the feed is idle, or its ``stale`` flag changed.
+        Send an empty event if the feed is idle, or ``stale`` or ``closed`` has changed.
         """
         oldest = self._clock.seconds() - QUIET_SECONDS_MAX
         for subscription in self.subscriptions:
@@ -157,10 +167,15 @@ class ItemFeed(Feed[_ItemSubscription]):
             is_due = (
                 subscription.sent_at <= oldest
                 or subscription.stale != self._is_stale(subscription)
+                or subscription.closed != self._closed
             )
             has_begun = subscription.revision is not None
             if is_due and has_begun and subscription.sink.writable:
                 self._send(subscription, [], [])
+
+    @property
+    def _closed(self) -> bool | None:
+        return None if self._settings.is_loading else self._settings.current.closed
 
     def _is_stale(self, subscription: _ItemSubscription) -> bool:
         tracker = self._tracker
@@ -174,11 +189,14 @@ class ItemFeed(Feed[_ItemSubscription]):
             revision = subscription.revision = self._tracker.cache.revision
         stale = subscription.stale = self._is_stale(subscription)
         subscription.sent_at = self._clock.seconds()
-        event = _encode(ItemsEvent(revision, items, removed, stale))
+        closed = None if subscription.closed == self._closed else self._closed
+        subscription.closed = self._closed
+        event = _encode(ItemsEvent(revision, items, removed, stale, closed))
         if len(event) <= EVENT_BYTES_MAX:
             subscription.sink.send(event)
             return
         for at in range(0, len(items), ITEMS_PER_MESSAGE):
             part = items[at : at + ITEMS_PER_MESSAGE]
-            event = _encode(ItemsEvent(revision, part, [] if at else removed, stale))
+            event = _encode(ItemsEvent(revision, part, removed, stale, closed))
+            removed, closed = [], None
             subscription.sink.send(event)

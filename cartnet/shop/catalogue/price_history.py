@@ -3,8 +3,8 @@
 The prior price is the lowest price in the 30 days before a reduction began (Article 6a
 of Directive 98/6/EC). A reduction begins when customers see another offer than the one
 they saw last: another price, or the same price newly marked as reduced. They see no
-offer while an item is hidden or removed. A compare-at price that is set within a day of
-the price belongs to the same reduction.
+offer while an item is hidden, removed or not available yet. A compare-at price that is
+set within a day of the price belongs to the same reduction.
 
 An item's row holds its prices up to its last edit. Later prices follow from the row and
 the sales, so a dated sale need not write to any item. The start and the end of an
@@ -116,7 +116,7 @@ def with_history(
         # Without a history, the item would seem to have been offered before the sales
         # that have already begun, and during them.
         begun = (each for each in schedule.sales if each.starts_at < schedule.at)
-        is_draft = follows_offers and new.hidden
+        is_draft = follows_offers and _is_withheld(new)
         if not is_draft and not any(
             sale_prices.is_selected(new, each.selection) for each in begun
         ):
@@ -154,8 +154,13 @@ def _is_within_grace(price: int, periods: Sequence[Period], until: int) -> bool:
 
 def _changes_offer(old: ItemRow, new: ItemRow, follows_offers: bool) -> bool:
     """Return whether an edit may change what an item costs, now or in a sale."""
-    is_toggled = follows_offers and old.hidden != new.hidden
+    is_toggled = follows_offers and _is_withheld(old) != _is_withheld(new)
     return is_toggled or _price_inputs(old) != _price_inputs(new)
+
+
+def _is_withheld(row: ItemRow) -> bool:
+    """Return whether an item is hidden, or waits for its opening to be written."""
+    return bool(row.hidden or row.available_from)
 
 
 def _history_of(row: ItemRow) -> History:
@@ -163,7 +168,7 @@ def _history_of(row: ItemRow) -> History:
 
 
 def _price_to_pay(row: ItemRow, schedule: Schedule) -> int | None:
-    if row.removed or (row.hidden and schedule.offers_since is not None):
+    if row.removed or (_is_withheld(row) and schedule.offers_since is not None):
         return None
     return sale_prices.reduced(row, schedule).price
 
@@ -210,7 +215,7 @@ def _continued(
 def _replay(row: ItemRow, schedule: Schedule, start: int, end: int) -> Iterator[Period]:
     """Yield the prices of an item that was not edited between two times."""
     offered_until = start if row.removed else end
-    if row.hidden and schedule.offers_since is not None:
+    if _is_withheld(row) and schedule.offers_since is not None:
         # It may have been hidden at any time before that was recorded.
         offered_until = min(offered_until, schedule.offers_since)
     if start < offered_until:
@@ -300,7 +305,7 @@ def record_edit(tables: Tables, old: ItemRow | None, new: ItemRow) -> ItemRow:
     follows_offers = may_follow_offers(tables)
     if old is not None and not _changes_offer(old, new, follows_offers):
         return new
-    if old is not None or (follows_offers and new.hidden):
+    if old is not None or (follows_offers and _is_withheld(new)):
         if not _may_record(tables):
             return new
         start_recording(tables)

@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.cache_tracker import ItemTracker
     from cartnet.shop.catalogue.results import Item
     from cartnet.shop.routing.routes import Routes
+    from cartnet.shop.settings.cache import SettingsCache
 
 
 class CatalogueRoutes:
@@ -48,6 +49,7 @@ class CatalogueRoutes:
         self,
         routes: Routes,
         tracker: ItemTracker,
+        settings: SettingsCache,
         environment: Environment,
         logger: Logger,
     ) -> None:
@@ -64,7 +66,7 @@ class CatalogueRoutes:
             each: CachedCatalogueFeed(catalogue, real_clock, hidden=each)
             for each in (False, True)
         }
-        self._item_feed = ItemFeed(tracker, real_clock)
+        self._item_feed = ItemFeed(tracker, settings, real_clock)
         self._shared_reads = {
             each: SharedRead(clock, partial(self._read_items, each))
             for each in (False, True)

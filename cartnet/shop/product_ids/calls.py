@@ -71,7 +71,7 @@ class Product(msgspec.Struct, frozen=True, omit_defaults=True):
     """The current values of an item, or of the variant that represents a group.
 
     :ivar item: The item with its stored prices and its own sale. A group has a shipping
-        class only if all its variants have the same.
+        class only if all its variants have the same, and waits only if they all do.
     :ivar price: The price to pay, which a dated sale may reduce.
     :ivar categories: The id of each of its categories, by path.
     :ivar variations: The ids of a group's variants.

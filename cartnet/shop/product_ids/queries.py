@@ -149,6 +149,8 @@ def _product(tables: Tables, row: ProductIdRow) -> Product:
     first = with_scheduled_sale(with_description(tables, items[0]), stored[0])
     if any(each.shipping_class != first.shipping_class for each in items):
         first = replace(first, shipping_class=None)
+    if not all(each.available_from for each in offered):
+        first = replace(first, available_from=None)
     shipping = {(each.shipping_class, each.shipping_class_app) for each in stored}
     return Product(
         first,

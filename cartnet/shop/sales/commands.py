@@ -62,7 +62,10 @@ class AdvanceSales(Command, frozen=True, tag="advance_sales"):
 
 
 class AdvanceItemSales(Command, frozen=True, tag="advance_item_sales"):
-    """Start and end some of the items' own sales that are due. It can be repeated."""
+    """Start and end some of the items' own sales, and open some waiting items.
+
+    It changes only what is due, so it can be repeated.
+    """
 
     since = versions.V15
     locks = CHANGES_ANY_ITEM

@@ -1,8 +1,11 @@
-"""Starts and ends the sales that items have of their own.
+"""Starts and ends the sales that items have of their own, and opens waiting items.
 
-Both are written to the item's row, so the price history, the search index and every
-cache follow them as they follow an edit. Until then, pages and checkouts agree on the
+Each step is written to the item's row, so the price history, the search index and every
+cache follow it as they follow an edit. Until then, pages and checkouts agree on the
 earlier price. A sale whose start and end have both passed is removed without starting.
+
+An item is opened by clearing its ``available_from``. Checkouts compare that time with
+their own, so they do not wait for this.
 """
 
 from __future__ import annotations
@@ -20,7 +23,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 STEP_ITEMS: Final = 100
-"""The most sales that one log entry starts, and the most that it ends."""
+"""The most sales that one log entry starts, sales that it ends, and items it opens."""
 
 # Each condition repeats that of its partial index.
 _DUE: Final = (
@@ -28,6 +31,8 @@ _DUE: Final = (
     " ORDER BY sale_starts_at, item LIMIT ?",
     "sale_price IS NOT NULL AND removed = 0 AND sale_ends_at <= ?"
     " ORDER BY sale_ends_at, item LIMIT ?",
+    "available_from IS NOT NULL AND removed = 0 AND available_from <= ?"
+    " ORDER BY available_from, item LIMIT ?",
 )
 
 
@@ -37,7 +42,7 @@ def is_due(tables: Tables, now: int) -> bool:
 
 
 def advance(tables: Tables, index: int, now: int) -> None:
-    """Start and end some of the sales that are due."""
+    """Start and end some of the sales that are due, and open some of the due items."""
     for old, new in _due_changes(tables, now):
         catalogue.write(tables, old, replace(new, revision=index))
 
@@ -45,11 +50,17 @@ def advance(tables: Tables, index: int, now: int) -> None:
 def _due_changes(tables: Tables, now: int) -> list[tuple[ItemRow, ItemRow]]:
     """Return the present and the new row of the next items to change.
 
-    A sale that an import job has brought is found once the merge has stored it.
+    A time that an import job has brought is found once the merge has stored it.
     """
     at = group.to_wall_time(tables, now)
     ids = {
         row.item for due in _DUE for row in tables.select(ItemRow, due, at, STEP_ITEMS)
     }
     rows = view.get_many(tables, sorted(ids))
-    return [(old, new) for old in rows if (new := fields.with_sale_at(old, at)) != old]
+    return [(old, new) for old in rows if (new := _row_at(old, at)) != old]
+
+
+def _row_at(row: ItemRow, time: int) -> ItemRow:
+    if row.available_from and row.available_from <= time:
+        row = replace(row, available_from=None)
+    return fields.with_sale_at(row, time)

@@ -1,4 +1,4 @@
-"""Makes the catalogue show the start and the end of each sale."""
+"""Makes the catalogue show each sale's start and end, and each item's opening."""
 
 from __future__ import annotations
 
@@ -28,6 +28,9 @@ class SalesJob(QueueJob):
 
     Checkouts depend only on the second. Many items take several steps. After each, the
     job pauses for as long as the step took, which leaves time for checkouts.
+
+    A crowd may be waiting, and the store's time has only whole seconds. So the job
+    polls quickly during the last second before something is due.
     """
 
     action = "start and end sales"
@@ -37,14 +40,15 @@ class SalesJob(QueueJob):
         while True:
             seconds, started = POLL_SECONDS, self._clock.seconds()
             with suppress(ApiError):
-                if command := await self._find_due():
-                    await self.in_time(self._store.propose(command))
+                if await self._find_due(seconds_ahead=1):
+                    if command := await self._find_due():
+                        await self.in_time(self._store.propose(command))
                     took = max(self._clock.seconds() - started, _STEP_PAUSE_SECONDS_MIN)
                     seconds = min(took, POLL_SECONDS)
             await pause(self._clock, seconds)
 
-    async def _find_due(self) -> Command | None:
-        now = self._store.now()
+    async def _find_due(self, *, seconds_ahead: int = 0) -> Command | None:
+        now = self._store.now() + seconds_ahead
         # A stale read costs no messages, and the command repeats the test.
         reading = self._store.read(
             lambda tables: _due_command(tables, time_at(tables, now)), stale=True

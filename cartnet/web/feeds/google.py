@@ -17,7 +17,8 @@ the feed cannot be built, its download fails, so Google never receives a partial
 :attribute availability, availability_date: ``in_stock``, ``out_of_stock``, or
     ``preorder`` with its date for a pre-order with stock. Google asks for a date up to
     a year ahead, so the feed's report lists past and later ones. While the shop is
-    closed, every item is ``out_of_stock``, here and in the pages' JSON-LD.
+    closed, every item is ``out_of_stock``, here and in the pages' JSON-LD. So is an
+    item before its ``available_from``, because ``preorder`` would invite orders.
 :attribute price: The price, or the struck-through price of a reduced item.
 :attribute sale_price, sale_price_effective_date: The reduced price and its period, for
     the present reduction or else the next sale.
@@ -186,7 +187,7 @@ def find_problems(item: DisplayItem, today: date) -> Iterator[Reason]:
 
 def _availability(item: DisplayItem, shop: Settings) -> Iterator[tuple[str, str]]:
     """Yield the availability. A pre-order needs its date, even one that has passed."""
-    if shop.closed:
+    if shop.closed or item.available_from:
         yield "g:availability", "out_of_stock"
     elif item.stock and item.preorder_date:
         noon = datetime.fromisoformat(item.preorder_date).replace(

@@ -81,7 +81,7 @@ def product_body(row: ProductIdRow, product: Product, site: Site) -> dict[str, A
         **dates("date_on_sale_from", period.starts_at, site),
         **dates("date_on_sale_to", period.ends_at and period.ends_at - 1, site),
         "on_sale": product.price < regular,
-        "purchasable": not item.hidden,
+        "purchasable": not (item.hidden or item.available_from),
         "virtual": not item.requires_shipping,
         "shipping_required": item.requires_shipping,
         "shipping_taxable": item.requires_shipping,

@@ -72,6 +72,10 @@ async def _siblings(request: AppRequest, item: Entry) -> list[Entry]:
     return (await read_entries(request, args))[0]
 
 
+def is_hidden(entry: Entry) -> bool:
+    return bool(entry.product and entry.product.item.hidden)
+
+
 def _pictures_of(entry: Entry) -> tuple[str, ...]:
     assert entry.product is not None, "the entry is no category"
     item = entry.product.item
@@ -97,8 +101,8 @@ def _by_own_picture(
 
 
 async def _hide(request: AppRequest, variations: Sequence[Entry]) -> None:
-    if shown := [each for each in variations if each.body["purchasable"]]:
-        hidden = [each for each in variations if not each.body["purchasable"]]
+    if shown := [each for each in variations if not is_hidden(each)]:
+        hidden = [each for each in variations if is_hidden(each)]
         unmarked = [each for each in hidden if not each.row.hidden_as]
         await mark_hidden(request, unmarked, HIDDEN_ALONE)
         await mark_hidden(request, shown, HIDDEN_WITH_PRODUCT)
@@ -107,7 +111,7 @@ async def _hide(request: AppRequest, variations: Sequence[Entry]) -> None:
 
 async def _publish(request: AppRequest, variations: Sequence[Entry]) -> None:
     """Show what an app hid with the product, or else one that staff have hidden."""
-    hidden = [each for each in variations if not each.body["purchasable"]]
+    hidden = [each for each in variations if is_hidden(each)]
     due = [each for each in hidden if each.row.hidden_as == HIDDEN_WITH_PRODUCT]
     if not due and len(hidden) == len(variations):
         due = [each for each in hidden if each.row.hidden_as != HIDDEN_ALONE]

@@ -29,6 +29,7 @@ from cartnet.web.woocommerce.product_reader import Entry, read_entries
 from cartnet.web.woocommerce.product_variations import (
     change_variations,
     clears_shipping_class,
+    is_hidden,
     mark_hidden,
     with_own_picture,
 )
@@ -156,7 +157,7 @@ async def _update(request: AppRequest) -> dict[str, Any]:
             change["pictures"] = await with_own_picture(request, current, picture)
         if change.get("hidden") and current.row.parent_id:
             await mark_hidden(request, items, HIDDEN_ALONE)
-        if change.get("hidden") == (not current.body["purchasable"]):
+        if change.get("hidden") == is_hidden(current):
             del change["hidden"]
         if not change:
             return current.body

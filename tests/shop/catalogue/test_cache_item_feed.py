@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 from twisted.internet.task import Clock
 
+from cartnet.config.shop import ShopConfig
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed, ItemsEvent
 from cartnet.shop.catalogue.cache_tracker import (
@@ -17,6 +18,7 @@ from cartnet.shop.catalogue.cache_tracker import (
     ItemTracker,
 )
 from cartnet.shop.catalogue.results import Item
+from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.catalogue.encoded import raw
 
 LAMP, MUG = Item("lamp", "Lamp", 900, 40), Item("mug", "Mug", 400, 7)
@@ -41,7 +43,8 @@ class CachedCatalogue:
         self.clock, inventory = Clock(), Mock()
         self.cache = CatalogueCache(inventory)
         self.tracker = ItemTracker(self.cache, inventory, self.clock)
-        self.feed = ItemFeed(self.tracker, self.clock)
+        self.settings = SettingsCache(ShopConfig())
+        self.feed = ItemFeed(self.tracker, self.settings, self.clock)
         self.cache.start()
         self._on_event = inventory.watch.call_args.args[2]
         self._on_event(raw(revision=1, full=True, items=[LAMP, MUG], removed=[]))

@@ -16,11 +16,13 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 
 from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
 from cartnet.shop.catalogue import cache_tracker
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed, ItemsEvent
 from cartnet.shop.catalogue.cache_tracker import FETCHES_IN_FLIGHT_MAX, ItemTracker
 from cartnet.shop.catalogue.results import Item
+from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.catalogue.encoded import raw
 
 if TYPE_CHECKING:
@@ -177,7 +179,7 @@ class Run:
         client, clock = cast("Any", self.inventory), cast("Any", self.clock)
         self.cache = CatalogueCache(client, CAPACITY)
         self.tracker = ItemTracker(self.cache, client, clock)
-        self.feed = ItemFeed(self.tracker, clock)
+        self.feed = ItemFeed(self.tracker, SettingsCache(ShopConfig()), clock)
         self.watchers: list[Watcher] = []
         self.problems: list[str] = []
         self.loads: Counter[str] = Counter()

@@ -275,7 +275,7 @@ class WatchItemsTests(LargeCatalogueTestCase):
         self.assertEqual(
             sink.events,
             [
-                {"revision": 5, "items": [APPLE], "removed": ["Z"]},
+                {"revision": 5, "items": [APPLE], "removed": ["Z"], "closed": False},
                 {"revision": 7, "items": [sold, new], "removed": []},
                 {"revision": 8, "items": [], "removed": ["A"]},
             ],
