@@ -40,6 +40,7 @@ const BY_REASON = {
   total_too_large: gettext("This total is too large for one order. Reduce the quantities."),
   text_required: gettext("Check the personal texts of your items."),
   text_too_long: gettext("Check the personal texts of your items."),
+  text_not_listed: gettext("One of your choices is no longer available."),
   text_not_offered: gettext("Check the personal texts of your items."),
   shop_closed: gettext("The shop is closed and takes no orders at the moment."),
   staff_account: gettext("This account has staff rights. The shop's owner must remove them first."),

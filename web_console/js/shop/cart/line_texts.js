@@ -1,5 +1,5 @@
 // @ts-check
-// The personal texts of a cart line, and the dialogs that change them.
+// The personal texts or the choices of a cart line, and the dialogs that change them.
 
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
@@ -15,6 +15,26 @@ import { textBox, textProblem } from "./text_box.js";
  * @typedef {Api.LineText} Entry a text, and the number of units that get it
  * @typedef {Api.PricedLine & Pick<Api.Item, "name" | "text_field">} Line
  */
+
+const TEXT_WORDS = {
+  none: gettext("No text"),
+  add: gettext("Add text"),
+  quantity: gettext("Quantity with this text"),
+  keep: gettext("Which texts do you want to keep?"),
+  failure: gettext("The text was not saved"),
+};
+const CHOICE_WORDS = {
+  none: gettext("No choice"),
+  add: gettext("Choose"),
+  quantity: gettext("Quantity with this choice"),
+  keep: gettext("Which choices do you want to keep?"),
+  failure: gettext("The choice was not saved"),
+};
+
+/** Return the wording for a line of a cart or of an order. */
+function wordsFor(/** @type {Line & Pick<Api.ShownLine, "choice_label">} */ line) {
+  return line.text_field?.choices || line.choice_label ? CHOICE_WORDS : TEXT_WORDS;
+}
 
 /**
  * Return a line's texts, followed by an empty one for any units without a text.
@@ -43,7 +63,7 @@ export function personalText({ text, quantity }, line) {
     "p",
     { class: "personal-text small" },
     line.quantity > 1 && h("span", { class: "muted nowrap" }, `${quantity} × `),
-    text ? h("bdi", { translate: "no" }, text) : h("em", { class: "muted" }, gettext("No text")),
+    text ? h("bdi", { translate: "no" }, text) : h("em", { class: "muted" }, wordsFor(line).none),
   );
 }
 
@@ -78,7 +98,7 @@ export function lineTexts(cart, line) {
       };
       return h("button", { class: "link-button small", onclick, ...attributes }, label);
     };
-    const editLabel = entry.text ? gettext("Edit") : gettext("Add text");
+    const editLabel = entry.text ? gettext("Edit") : wordsFor(line).add;
     return h(
       "div",
       { class: "line-note" },
@@ -112,7 +132,7 @@ function chooseTexts(cart, line, quantity) {
   const rows = textEntries(line).map(({ text, quantity: max }) => {
     const value = Math.min(max, unitsLeft);
     unitsLeft -= value;
-    const label = text || gettext("No text");
+    const label = text || wordsFor(line).none;
     const units = stepper({ label, min: 0, max, value });
     const name = h("bdi", { class: "personal-text", translate: "no" }, label);
     const element = h("div", { class: "kept-text" }, name, units.element, units.error);
@@ -130,7 +150,7 @@ function chooseTexts(cart, line, quantity) {
         dialog.close();
       },
     });
-    const question = h("p", { class: "muted" }, gettext("Which texts do you want to keep?"));
+    const question = h("p", { class: "muted" }, wordsFor(line).keep);
     form.element.prepend(question, ...rows.map((row) => row.element));
     const dialog = openFormDialog(line.name, form.element, () => resolve(false));
   });
@@ -148,13 +168,12 @@ function openFormDialog(title, form, onclose) {
 function editText(cart, line, field, { text, quantity }) {
   const opener = CSS.escape(document.activeElement?.getAttribute("data-focus") ?? "");
   const box = textBox("line-text", field);
-  box.input.value = text;
-  box.update();
+  box.write(text);
   const units = stepper({ label: line.name, value: quantity, max: quantity });
   const form = createForm({
     fields: [box],
     label: gettext("Save"),
-    failure: gettext("The text was not saved"),
+    failure: wordsFor(line).failure,
     async submit() {
       const count = units.read();
       if (count === null) return;
@@ -162,7 +181,7 @@ function editText(cart, line, field, { text, quantity }) {
       dialog.close();
     },
   });
-  const unitsRow = [gettext("Quantity with this text"), units.element, units.error];
+  const unitsRow = [wordsFor(line).quantity, units.element, units.error];
   if (quantity > 1) box.element.after(h("div", { class: "row between" }, unitsRow));
   // Saving redraws the button that opened the dialog. The checkout's precedes the hidden cart's.
   const onclose = () =>

@@ -354,6 +354,8 @@ export function checkoutReadiness(cart) {
     return [false, gettext("Prices are temporarily unavailable.")];
   if (!Number.isSafeInteger(cart.total))
     return [false, gettext("This total is too large for one order. Reduce the quantities.")];
+  if (lines.some((line) => line.text_field?.choices && hasTextProblem(line)))
+    return [false, gettext("Check the choices for your items.")];
   if (lines.some(hasTextProblem))
     return [false, gettext("Check the personal texts of your items.")];
   if (lines.some((line) => line.stock !== null && line.quantity > line.stock))

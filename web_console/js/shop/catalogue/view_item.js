@@ -9,7 +9,7 @@ import { formatInteger } from "../../lib/format.js";
 import { gettext, interpolate, ngettext } from "../../lib/i18n.js";
 import { toast } from "../../lib/toast.js";
 import { cartForm } from "../cart/cart_form.js";
-import { textBox } from "../cart/text_box.js";
+import { copyEntry, textBox } from "../cart/text_box.js";
 import { stepper } from "../components.js";
 import { isClosed, showLiveValues } from "../items/live_values.js";
 import { showPreorderDate } from "../items/preorders.js";
@@ -32,7 +32,7 @@ export function itemView(shop, page) {
   let buying = null;
   let earlyBox = null;
   let cards = [];
-  let typedText = ""; // The personal text, which is kept when another variant is chosen.
+  let formerControl = null; // Its personal text or choice is kept when another variant is chosen.
   let rendered = null; // The `signature()` of the values that the page was rendered from.
   let request = 0; // Numbers the requests for a page, so that only the newest takes effect.
   let refreshTimer = null;
@@ -52,8 +52,7 @@ export function itemView(shop, page) {
     showPreorderDate($("article"), $("article").dataset.preorder);
     markPicture();
     draw();
-    const box = $("#item-text");
-    if (box?.value === "") box.value = typedText;
+    if (formerControl && $("#item-text")) copyEntry(formerControl, $("#item-text"));
     const early = $(EARLY_BOX);
     if (early && early !== earlyBox?.element)
       earlyBox = textBox("item-text", JSON.parse(early.dataset.field), early);
@@ -166,7 +165,7 @@ export function itemView(shop, page) {
     ];
     const focused = element.contains(document.activeElement) && focusKey(document.activeElement);
     if (next.url !== view.page.url) rendered = null;
-    typedText = $("#item-text")?.value ?? typedText;
+    formerControl = $("#item-text") ?? formerControl;
     replaceContent(element, next.content, kept.filter(Boolean));
     view.page = { ...next, content: element };
     shop.showTitle();

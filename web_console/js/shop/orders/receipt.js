@@ -126,12 +126,13 @@ function table(order, products, dates) {
 function description(order, line, name, date) {
   const isPickup = order.shipping_method?.pickup;
   const texts = line.texts?.map((entry) => personalText(entry, line));
+  const label = line.choice_label && h("p", { class: "label wrap-anywhere" }, line.choice_label);
   return h(
     "div",
     { class: "line-notes" },
     name,
     date && preorderNote(date, { promised: line.preorder_date, isPickup }),
-    texts?.length > 0 && h("div", { class: "line-texts" }, texts),
+    texts?.length > 0 && h("div", { class: "line-texts" }, label, texts),
   );
 }
 
