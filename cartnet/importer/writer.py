@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from datetime import datetime
 from typing import TYPE_CHECKING, Final
+from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
@@ -30,7 +32,8 @@ _WITH_EXTRA_CATEGORIES: Final = EXPORTED_FIELDS.index("preorder_date")
 _WITH_SELLING_FIELDS: Final = EXPORTED_FIELDS.index("shipping_class")
 _WITH_SHIPPING_FIELDS: Final = EXPORTED_FIELDS.index("filter_values")
 _WITH_SEARCH_FIELDS: Final = EXPORTED_FIELDS.index("scheduled_sale")
-_WITH_SALES: Final = len(EXPORTED_FIELDS)
+_WITH_SALES: Final = EXPORTED_FIELDS.index("available_from")
+_WITH_OPENINGS: Final = len(EXPORTED_FIELDS)
 
 _WIDTHS: Final = (
     EXPORTED_FIELDS.index("tax_class"),
@@ -41,6 +44,7 @@ _WIDTHS: Final = (
     _WITH_SHIPPING_FIELDS,
     _WITH_SEARCH_FIELDS,
     _WITH_SALES,
+    _WITH_OPENINGS,
 )
 """The numbers of columns that an export can have."""
 
@@ -58,6 +62,7 @@ class CsvExport:
     :param for_editing: whether to add a column of digests, by which an import finds
         the edited cells.
     :param shop_id: the id by which the digests name this shop.
+    :param timezone: the shop's time zone, in which ``available_from`` is written.
     """
 
     def __init__(
@@ -68,7 +73,9 @@ class CsvExport:
         *,
         for_editing: bool = False,
         shop_id: str | None = None,
+        timezone: str = "UTC",
     ) -> None:
+        self._zone = ZoneInfo(timezone)
         self._shop_id = shop_id
         self._for_editing = for_editing
         self._decimals = decimals
@@ -149,7 +156,13 @@ class CsvExport:
             _text(item.seo_title),
             _text(item.seo_description),
             format_sale(sale, self._decimals, self._decimal) if sale else "",
+            self._time(item.available_from) if item.available_from else "",
         )
+
+    def _time(self, seconds: int) -> str:
+        """Format a time with its offset, since an hour occurs twice in autumn."""
+        time = datetime.fromtimestamp(seconds, self._zone)
+        return time.isoformat(" ", "seconds" if time.second else "minutes")
 
     def _amount(self, amount: int) -> str:
         return format_amount(amount, self._decimals, self._decimal)
@@ -170,6 +183,8 @@ def _flag(value: bool) -> str:
 
 def _announced_width(page: DescribedItems, item_count: int) -> int:
     """Return the number of columns that the items on later pages may need."""
+    if page.has_waiting_items:
+        return _WITH_OPENINGS
     if page.has_scheduled_sales:
         return _WITH_SALES
     if page.has_search_fields:

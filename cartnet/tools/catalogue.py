@@ -252,13 +252,14 @@ def export_catalogue(parsed: Namespace, configuration: Configuration) -> None:
     """
 
     def download(client: OperatorClient) -> None:
-        currency, _ = fetch_locale(client)
+        currency, timezone = fetch_locale(client)
         export = CsvExport(
             currency.decimals,
             parsed.separator,
             parsed.decimal,
             for_editing=parsed.for_editing,
             shop_id=client.send(GET_SHOP_ID()).id,
+            timezone=timezone,
         )
         after, count = None, 0
         while True:

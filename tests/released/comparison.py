@@ -51,7 +51,7 @@ NEW_NAMES: Final = {
         *("extra_categories", "preorder_date", "text_field", "variant_position"),
         *("shipping_class", "lead_days"),
         *("filter_values", "seo_title", "seo_description"),
-        *("available_from", "scheduled_sale"),
+        *("scheduled_sale", "available_from"),
     ],
 }
 """Fields that list names, and those that may follow the names in an old archive."""

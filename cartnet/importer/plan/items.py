@@ -171,6 +171,12 @@ _PREORDER_BEGUN: Final = Note(
     "New orders will be put on hold, because the file starts a pre-order of {items}",
     is_warning=True,
 )
+_WAITING: Final = Note("Customers can order {items} only from the time in the file")
+_OPENED: Final = Note(
+    "Customers can order {items} at once, because the file's available_from is empty or"
+    " has passed",
+    is_warning=True,
+)
 _UNKNOWN_CLASS: Final = Note(
     "The tax class in brackets was left out for {items}, because it has no rate here."
     " To use it, enter its rate in Settings, under Tax, and import the file again",
@@ -247,6 +253,10 @@ class ItemChecker:
     ) -> StagedItem:
         """Return the values that a row asks for, given what the shop has."""
         header = self._parsed.header_at(row)
+        if item.available_from is not None and item.available_from <= self._now:
+            # A past time counts as an empty cell. The row's edits are known by now, so
+            # an unedited cell cannot clear a time that staff have postponed since.
+            item = replace(item, available_from=0 if header.is_own_export else None)
         if old is not None and header.has_only_sale_prices:
             item = _apply_sale(old, item)
             if not item.compare_at_price and (item.price or 0) > _regular_price(old):
@@ -441,6 +451,8 @@ class ItemChecker:
             add(_FREE, row)
         if changes.get("scheduled_sale"):
             add(_SCHEDULED, row)
+        if "available_from" in changes:
+            add(_WAITING if changes["available_from"] else _OPENED, row)
         if old is None:
             return
         if old.preorder_date and changes.keys() & {"stock", "track_stock"}:

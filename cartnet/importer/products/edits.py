@@ -37,7 +37,7 @@ _FIELDS: Final = """
     weight_grams requires_shipping compare_at_price track_stock options pictures title
     brand gtin net_content handle description_markdown extra_categories preorder_date
     text_field variant_position shipping_class lead_days filter_values seo_title
-    seo_description scheduled_sale
+    seo_description scheduled_sale available_from
     """.split()
 # No hash contains one of these letters.
 _ALPHABET: Final = ascii_uppercase + "aeioulmsx"

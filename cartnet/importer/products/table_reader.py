@@ -474,6 +474,8 @@ class TableReader:
         role = COLUMN_OF.get(error.role, error.role)
         if role not in self._header.optional or role not in row.texts:
             return False
+        if role == "available_from":
+            return False  # Without its time, the item would sell early.
         del row.texts[role]
         text = f"Invalid cells in {quoted(self._header.title_of(role))} were left out"
         if role == "preorder_date":

@@ -118,6 +118,7 @@ class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
         being merged.
     :ivar has_scheduled_sales: Set on the first page if any item has a
         ``scheduled_sale``. It may also be set while an import is being merged.
+    :ivar has_waiting_items: Like ``has_scheduled_sales``, for ``available_from``.
     """
 
     items: tuple[DescribedItem, ...]
@@ -127,6 +128,7 @@ class DescribedItems(msgspec.Struct, frozen=True, omit_defaults=True):
     has_shipping_fields: bool = False
     has_search_fields: bool = False
     has_scheduled_sales: bool = False
+    has_waiting_items: bool = False
 
 
 class ShippingClasses(msgspec.Struct, frozen=True):

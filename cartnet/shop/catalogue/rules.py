@@ -227,6 +227,7 @@ def list_page(
         has_shipping_fields=after is None and view.has_shipping_fields(tables),
         has_search_fields=after is None and view.has_search_fields(tables),
         has_scheduled_sales=after is None and view.has_scheduled_sales(tables),
+        has_waiting_items=after is None and view.has_waiting_items(tables),
     )
     listed: list[DescribedItem] = []
     length = 0

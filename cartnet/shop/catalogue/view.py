@@ -190,6 +190,12 @@ def has_scheduled_sales(tables: Tables) -> bool:
     return is_possible and _may_have(tables, "sale_price IS NOT NULL")
 
 
+def has_waiting_items(tables: Tables) -> bool:
+    """Return whether an item may have ``available_from``."""
+    is_possible = versions.ITEM_SALES.is_available(group.version(tables))
+    return is_possible and _may_have(tables, "available_from IS NOT NULL")
+
+
 def shipping_classes(tables: Tables) -> tuple[str, ...]:
     """Return the stored items' shipping classes, sorted, with one lookup for each."""
     following = (

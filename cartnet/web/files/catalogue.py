@@ -203,6 +203,7 @@ class CatalogueFileHandlers:
             chosen.decimal,
             for_editing=for_editing,
             shop_id=(await shop.send(GET_SHOP_ID())).id,
+            timezone=info.timezone,
         )
 
         def format_page(response: bytes) -> tuple[bytes, str | None]:

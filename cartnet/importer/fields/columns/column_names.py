@@ -52,6 +52,7 @@ Field = Literal[
     "seo_title",
     "seo_description",
     "scheduled_sale",
+    "available_from",
 ]
 """A field that a column can hold. Previews publish this list, so new fields go last.
 
@@ -132,6 +133,9 @@ overlong name, description, category or option is shortened.
 :column preorder_date: A date such as 2030-12-31. A past date gets a warning. A
     pre-order's ``stock`` must exclude the units that wait in orders. Clearing the date
     releases no order.
+:column available_from: The time from which customers can order the item, such as
+    ``2030-03-05 18:00`` in the shop's time zone, or ``2030-03-05 18:00+01:00``. A time
+    that has passed counts as an empty cell.
 :column text_field: The field for a personal text, such as
     ``label: Name | max_length: 20 | required: yes``.
 :column export_digest: A checksum in an export for editing, by which the import finds
@@ -148,7 +152,8 @@ For the manual:
 A small catalogue's export omits the columns from ``tax_class`` to ``more_pictures`` if
 no item uses any of them, and likewise those from ``title`` to ``description_markdown``.
 Any export ends before ``extra_categories``, ``preorder_date``, ``shipping_class``,
-``filter_values`` or ``scheduled_sale``, if no item uses that column or a later one.
+``filter_values``, ``scheduled_sale`` or ``available_from``, if no item uses that column
+or a later one.
 
 If you import an export again, an empty cell clears its field, except for the name, the
 price, the stock and the cells that say yes or no.

@@ -62,6 +62,7 @@ _TITLES_IN_LISTS: Final = {
     "requires_shipping": "needs shipping",
     "shipping_class": "shipping class(es)?",
     "lead_days": "extra working days|lead days",
+    "available_from": "available from",
     "filter_values": "filter values",
     "seo_title": "seo title",
     "seo_description": "seo description",

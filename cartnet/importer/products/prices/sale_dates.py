@@ -167,6 +167,18 @@ def _parse_time(text: str | None, zone: str, *, is_end: bool) -> int | None:
     return at
 
 
+def parse_exact_time(text: str, zone: str) -> int:
+    """Read a date with an optional time of day, and nothing else, as a Unix time.
+
+    :raises ValueError: if the text is invalid or ambiguous.
+    """
+    day = _DATE.match(text)
+    if day is None or not (day[0] == text or _TIME.fullmatch(text, day.end())):
+        raise ValueError("the text is no date, or has more than a time after it")
+    (at,) = _possible_times(text, zone, is_end=False)
+    return at
+
+
 def possible_dates(text: str, default: date) -> list[date]:
     """Return each date that a text may mean."""
     if not text or text.startswith(_NO_DATE):

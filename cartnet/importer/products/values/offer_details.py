@@ -1,4 +1,4 @@
-"""Reads an item's pre-order date, its text field and its place among the variants."""
+"""Reads an item's opening, pre-order date, text field and place among the variants."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.products.edits import is_exported_date
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import parse_options
-from cartnet.importer.products.prices.sale_dates import possible_dates
+from cartnet.importer.products.prices.sale_dates import parse_exact_time, possible_dates
 from cartnet.importer.rows.text import quoted, shorten
 from cartnet.shop.catalogue.details import TEXT_CHARACTERS_MAX, TextField
 
@@ -49,9 +49,21 @@ def offer_fields(row: ProductRow, context: Context) -> dict[str, Any]:
                 raise InvalidCell(name, reason) from None
     if day := fields.get("preorder_date"):
         _warn_of_doubtful_date(row, day, context.today)
+    if text := row.text("available_from").strip():
+        fields["available_from"] = _parse_opening(text, context.options.timezone)
+    elif header.is_own_export and "available_from" in row.texts:
+        fields["available_from"] = 0
     if text_field := _text_field_from_columns(row, header):
         fields["text_field"] = text_field
     return fields
+
+
+def _parse_opening(text: str, zone: str) -> int:
+    try:
+        return parse_exact_time(text, zone)
+    except ValueError:
+        reason = f"it must be a time such as 2030-03-05 18:00, not {quoted(text)}"
+        raise InvalidCell("available_from", reason) from None
 
 
 def _warn_of_doubtful_date(row: ProductRow, day: str, today: date) -> None:

@@ -46,6 +46,7 @@ const FIELD_LABELS = {
   seo_title: "SEO title",
   seo_description: "SEO description",
   scheduled_sale: "Sale with dates",
+  available_from: "Available from",
   track_stock: "Track stock",
 };
 
