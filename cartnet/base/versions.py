@@ -112,6 +112,9 @@ UNANNOUNCED_SALES: Final = Capability(V15)
 ITEM_SALES: Final = Capability(V15)
 """An item can have a sale price of its own, with a start and an end."""
 
+REMOVED_HANDLES_INDEX: Final = Capability(V15)
+"""An index finds removed items by their handle."""
+
 COMMON_PASSWORD_FLAG: Final = Capability(V15)
 """An account records that its password is common, which withholds its staff rights."""
 

@@ -43,6 +43,11 @@ ImportState = Literal["staging", "merging", "done", "cancelled"]
         "items_by_id ON items (item COLLATE BINARY) WHERE removed = 0",
         "items_by_handle ON items (handle, item COLLATE BINARY)"
         " WHERE handle IS NOT NULL AND removed = 0",
+        (
+            "removed_items_by_handle ON items (handle, item COLLATE BINARY)"
+            " WHERE handle IS NOT NULL AND removed = 1",
+            Since(versions.V15),
+        ),
         "items_with_extra_categories ON items (removed)"
         " WHERE extra_categories IS NOT NULL",
         "items_with_position ON items (removed) WHERE position IS NOT NULL",

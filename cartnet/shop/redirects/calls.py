@@ -6,15 +6,18 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
+from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
-from cartnet.shop.api.arguments import list_of
+from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Revision, SingleLine
-from cartnet.shop.redirects import lookup, rules, targets
+from cartnet.shop.redirects import former_categories, lookup, rules, targets
 from cartnet.shop.redirects.commands import ClearRedirects, PutRedirects, RemoveRedirect
 from cartnet.shop.redirects.paths import to_ascii
 from cartnet.shop.redirects.results import (
+    CategoryHistory,
+    FormerCategories,
     MissingTargets,
     RedirectFingerprints,
     RedirectList,
@@ -112,13 +115,29 @@ FIND_REDIRECT: Final = Call(
     "Find the `item`, or the `target` path or URL, to which an old URL redirects."
     " Besides the stored redirects, it recognises Shopify's product addresses and"
     " WooCommerce's `/product/SLUG/`. Unlike the storefront, it does not recognise"
-    " other product addresses, or those of categories",
+    " other product addresses, or those of categories. The address of a hidden or"
+    " removed item leads to a visible variant of its product",
     RedirectTarget,
     http="GET /redirects/find",
     errors=("not_found",),
     is_read=True,
     group="inventory",
     query=lambda tables, args: lookup.find_target(tables, args.path),
+)
+
+LIST_FORMER_CATEGORIES: Final = Call(
+    "list_former_categories",
+    NoArguments,
+    "anyone",
+    "List the categories that were renamed or merged. These are the old paths of"
+    " visible categories and their subcategories, and the sources of redirects under"
+    " `/categories/`. `find_redirect` says where each one leads",
+    FormerCategories,
+    http="GET /categories/former",
+    is_read=True,
+    is_large=True,
+    group="inventory",
+    since=versions.V15,
 )
 
 LIST_REDIRECTS: Final = Call(
@@ -205,12 +224,26 @@ GET_REDIRECT_FINGERPRINTS: Final = Call(
     query=lambda tables, args: lookup.fingerprints(tables, args.revision),
 )
 
+GET_CATEGORY_HISTORY: Final = Call(
+    "get_category_history",
+    NoArguments,
+    "replica",
+    response=CategoryHistory,
+    is_read=True,
+    is_large=True,
+    group="inventory",
+    query=lambda tables, _: former_categories.read_history(tables),
+    since=versions.V15,
+)
+
 CALLS: Final = (
     FIND_REDIRECT,
+    LIST_FORMER_CATEGORIES,
     LIST_REDIRECTS,
     PUT_REDIRECTS,
     CHECK_REDIRECT_TARGETS,
     REMOVE_REDIRECT,
     CLEAR_REDIRECTS,
     GET_REDIRECT_FINGERPRINTS,
+    GET_CATEGORY_HISTORY,
 )

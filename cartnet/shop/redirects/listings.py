@@ -1,7 +1,8 @@
 """Matches other shops' addresses of product lists, and of the products below them.
 
 An address leads to the category with that whole path, or else to the only one with that
-name. Case, accents, punctuation, a language prefix and a page number are ignored.
+name. In both steps, a present category precedes one that was renamed or merged. Case,
+accents, punctuation, a language prefix and a page number are ignored.
 
 For the manual:
 
@@ -13,6 +14,8 @@ for them:
 - ``/product-category/PARENT/NAME/`` and ``/shop/PARENT/NAME/`` lead to the category,
   with any number of parents. WooCommerce's German, Dutch, French, Spanish, Italian and
   Portuguese forms work too, such as ``/produkt-kategorie/`` and ``/boutique/``.
+
+These addresses keep working after you rename or merge the category.
 """
 
 from __future__ import annotations
@@ -26,6 +29,9 @@ from urllib.parse import unquote
 from cartnet.base.categories import category_levels, category_url
 from cartnet.base.folded_text import fold
 from cartnet.shop.redirects.paths import LANGUAGE, handles_in, path_of
+
+REDIRECT_CATEGORIES_MAX: Final = 2_000
+"""The most categories among which an old category's address is looked up."""
 
 _LISTING: Final = re.compile(
     rf"{LANGUAGE}/(?:collections(?P<collection>/[^/]+)?(?:/[^/]+)?"  # And a tag.
@@ -65,20 +71,42 @@ class ListingIndex:
     """Finds the page for an old list's address, given the paths of all categories."""
 
     def __init__(self, categories: Iterable[str]) -> None:
-        self._found: dict[str, list[list[str]]] = defaultdict(list)
-        for levels in map(category_levels, categories):
-            # WordPress appends the parent's slug to a slug that is taken.
-            names = levels[-1], " ".join(reversed(levels[-2:]))
-            for key in {f"/{_key(' '.join(levels))}", *map(_key, names)} - {"", "/"}:
-                self._found[key].append(levels)
+        self._present = _index(categories)
+        self._former = _index(())
+
+    def add_former(self, categories: Iterable[str]) -> None:
+        """Also find these categories, whose own addresses redirect."""
+        self._former = _index(categories)
+
+    def has_whole_path(self, listing: re.Match[str]) -> bool:
+        """Return whether an address is for all products, or has a present path."""
+        path = _category_path(listing)
+        return not path or f"/{_key(path)}" in self._present
 
     def find(self, listing: re.Match[str]) -> str | None:
-        path = unquote(listing["collection"] or listing["levels"] or "")
-        if path.lower() in ("", "/all"):
+        if not (path := _category_path(listing)):
             return "/products"
-        name = path.rpartition("/")[2]
-        found = self._found.get(f"/{_key(path)}") or self._found.get(_key(name), [])
-        return category_url(found[0]) if len(found) == 1 else None
+        for key in (f"/{_key(path)}", _key(path.rpartition("/")[2])):
+            if found := self._present.get(key) or self._former.get(key):
+                return category_url(found[0]) if len(found) == 1 else None
+        return None
+
+
+def _category_path(listing: re.Match[str]) -> str:
+    """Return the part of an address that names a category, or "" for all products."""
+    path = unquote(listing["collection"] or listing["levels"] or "")
+    return "" if path.lower() == "/all" else path
+
+
+def _index(categories: Iterable[str]) -> dict[str, list[list[str]]]:
+    """Return the categories' levels, by the keys of their whole paths and names."""
+    found = defaultdict(list)
+    for levels in map(category_levels, categories):
+        # WordPress appends the parent's slug to a slug that is taken.
+        names = levels[-1], " ".join(reversed(levels[-2:]))
+        for key in {f"/{_key(' '.join(levels))}", *map(_key, names)} - {"", "/"}:
+            found[key].append(levels)
+    return found
 
 
 def _key(text: str) -> str:

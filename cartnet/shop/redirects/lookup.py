@@ -9,13 +9,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base import categories
+from cartnet.base import categories, versions
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
-from cartnet.shop.catalogue import view
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, version
+from cartnet.shop.catalogue import succession, view
 from cartnet.shop.catalogue.renaming.renames import Rename
-from cartnet.shop.catalogue.tables import RenamedCategoryRow
-from cartnet.shop.redirects.paths import handles_in, is_same_path, matching_digests
+from cartnet.shop.catalogue.tables import ItemRow, RenamedCategoryRow
+from cartnet.shop.redirects.paths import (
+    handles_in,
+    is_same_path,
+    item_id_in,
+    matching_digests,
+)
 from cartnet.shop.redirects.results import RedirectFingerprints, RedirectTarget
 from cartnet.shop.redirects.rules import UNKNOWN, summary
 from cartnet.shop.redirects.tables import RedirectRow
@@ -34,18 +39,31 @@ FINGERPRINT_DIGITS: Final = 8
 The fingerprints of all redirects must fit in one response.
 """
 
+_HANDLE_OWNERS_MAX: Final = 8
+"""The most hidden items, and the most removed ones, that are tried for one handle."""
+
 
 def find_target(tables: Tables, address: str) -> RedirectTarget:
     """Return the item or the path to which an old address leads.
+
+    :raises ApiError: ``not_found``, or ``unavailable`` before the group has started.
+    """
+    _require_data(tables)
+    if found := _follow(tables, address):
+        return found
+    if variant := find_other_variant(tables, address):
+        return RedirectTarget(item=variant, choose=True)
+    return UNKNOWN.raise_()
+
+
+def _follow(tables: Tables, address: str) -> RedirectTarget | None:
+    """Follow the handles, stored redirects and renamed categories from an address.
 
     An item whose handle (its URL slug) appears in the address takes precedence over a
     stored redirect without a query. If redirects form a chain, only the first target is
     returned, because it may be one of the shop's own pages. Only the web server knows
     those pages.
-
-    :raises ApiError: ``not_found``, or ``unavailable`` before the group has started.
     """
-    _require_data(tables)
     requested, previous = address, None
     targets: list[str] = []
     are_stored: list[bool] = []
@@ -59,21 +77,44 @@ def find_target(tables: Tables, address: str) -> RedirectTarget:
         # final slash.
         if row == previous:
             if is_same_path(requested, address):
-                UNKNOWN.raise_()
+                return None
             break
         if len(targets) == REDIRECT_CHAIN_MAX:
             # A stored redirect can lead to a category's former name, which is in use
             # again. A browser cannot loop, because that name gets no redirect.
             if are_stored[0] and not all(are_stored):
                 break
-            UNKNOWN.raise_()
+            return None
         address, previous = row.target, row
         targets.append(address)
     # If a redirect points to a product's old address, go straight to the item. Such an
     # address is never one of the shop's own pages.
     if item is not None and len(targets) <= 1:
         return RedirectTarget(item=item)
-    return RedirectTarget(target=targets[0]) if targets else UNKNOWN.raise_()
+    return RedirectTarget(target=targets[0]) if targets else None
+
+
+def find_other_variant(tables: Tables, address: str) -> str | None:
+    """Return a visible variant for the address of a hidden or removed item, or None."""
+    products = {
+        succession.product_of(tables, row): row
+        for row in _list_named_items(tables, address)
+        if not succession.is_visible(row)
+    }
+    found = (succession.find_visible_variant(tables, row) for row in products.values())
+    return next((row.item for row in found if row is not None), None)
+
+
+def _list_named_items(tables: Tables, address: str) -> list[ItemRow]:
+    """Return the items whose id or handle is in an address, including removed ones."""
+    ids = [item_id] if (item_id := item_id_in(address)) else []
+    has_index = versions.REMOVED_HANDLES_INDEX.is_available(version(tables))
+    for handle in handles_in(address):
+        for removed in (0, 1) if has_index else (0,):
+            condition = f"handle = ? AND removed = {removed} ORDER BY item LIMIT ?"
+            stored = tables.select(ItemRow, condition, handle, _HANDLE_OWNERS_MAX)
+            ids += [row.item for row in stored]
+    return [row for each in ids if (row := view.get(tables, each))]
 
 
 def _find_renamed(tables: Tables, address: str) -> RedirectRow | None:

@@ -33,6 +33,7 @@ from typing import Final
 from urllib.parse import quote, unquote, unquote_plus, urljoin
 
 from cartnet.base.limits import ITEM_NAME_CHARACTERS_MAX
+from cartnet.base.path_segments import decode_segment
 
 _TRACKING: Final = re.compile(r"utm_\w+|gclid|fbclid|msclkid|srsltid|mc_[ce]id")
 """The query parameters that search engines, adverts and newsletters add to links.
@@ -51,6 +52,7 @@ _PRODUCT: Final = re.compile(
     r"/(?P<handle>[^/]+)/?",
     re.IGNORECASE,
 )
+_ITEM: Final = re.compile("/items/([^/]+)")
 _HANDLE: Final = re.compile(rf"[^\x00-\x1f\x7f-\x9f]{{1,{ITEM_NAME_CHARACTERS_MAX}}}")
 
 
@@ -114,6 +116,13 @@ def matching_digests(address: str) -> list[str]:
     )
     queries = dict.fromkeys((query, untracked, ""))
     return list(dict.fromkeys(digest_of(f"{path}?{each}") for each in queries))
+
+
+def item_id_in(address: str) -> str:
+    """Return the id in the address of an item's page in this shop, or else ""."""
+    found = _ITEM.fullmatch(path_of(address))
+    item_id = decode_segment(found[1]) if found else ""
+    return "" if "\0" in item_id else item_id  # PostgreSQL would refuse to look it up.
 
 
 def handles_in(address: str) -> list[str]:

@@ -47,11 +47,33 @@ class MissingTargets(msgspec.Struct, frozen=True):
 
 
 class RedirectTarget(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The place to which an old address leads: an item's page, a path or a URL."""
+    """The place to which an old address leads: an item's page, a path or a URL.
+
+    :ivar choose: Whether the address names a hidden or removed item. ``item`` is then
+        another variant of its product, and the customer has yet to choose one.
+    """
 
     item: str | None = None
     target: str | None = None
     stale: bool = False
+    choose: bool = False
+
+
+class FormerCategories(msgspec.Struct, frozen=True):
+    """The sorted paths of categories that no longer exist, but have a redirect."""
+
+    categories: tuple[str, ...]
+
+
+class CategoryHistory(msgspec.Struct, frozen=True):
+    """The inventory's records of categories that were renamed or merged.
+
+    :ivar renamed: The new path for each old one.
+    :ivar redirected: The categories whose address is the source of a stored redirect.
+    """
+
+    renamed: dict[str, str]
+    redirected: tuple[str, ...]
 
 
 class RedirectFingerprints(msgspec.Struct, frozen=True):

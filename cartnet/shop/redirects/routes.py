@@ -3,22 +3,28 @@
 Crawlers and scanners ask for countless addresses that have never existed. A balancer or
 web server therefore keeps a fingerprint (short hash) of each redirect's source. It asks
 the inventory group about an address only if the address matches a fingerprint or
-contains a product's handle or a category.
+contains a product's handle, an item's id or a category.
 """
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from cartnet.base.categories import parse_category_url
+from cartnet.base.errors import ApiError
 from cartnet.shop.api.sender import send
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.redirects import calls
+from cartnet.shop.redirects.former_categories import list_former_paths
+from cartnet.shop.redirects.listings import REDIRECT_CATEGORIES_MAX
 from cartnet.shop.redirects.lookup import FINGERPRINT_DIGITS
-from cartnet.shop.redirects.paths import handles_in, matching_digests
+from cartnet.shop.redirects.paths import handles_in, item_id_in, matching_digests
+from cartnet.shop.redirects.results import FormerCategories
 from cartnet.shop.redirects.rules import UNKNOWN
+from cartnet.shop.search.calls import list_categories
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment
@@ -46,6 +52,7 @@ class RedirectRoutes:
         self._refresh = SharedRead(environment.clock, self._read_fingerprints)
         routes.add(calls.FIND_REDIRECT, self._find)
         routes.add(calls.PUT_REDIRECTS, self._put)
+        routes.add(calls.LIST_FORMER_CATEGORIES, self._list_former_categories)
 
     async def _put(
         self, context: RequestContext[calls.PutRedirectsArgs]
@@ -60,10 +67,32 @@ class RedirectRoutes:
         self, context: RequestContext[calls.FindRedirectArgs]
     ) -> msgspec.Raw:
         path = context.args.path
-        has_name = handles_in(path) or parse_category_url(path)[0]
+        has_name = handles_in(path) or item_id_in(path) or parse_category_url(path)[0]
         if has_name or await self._may_be_stored(context):
             return await self._routes.forward_to_inventory(context)
         return UNKNOWN.raise_()
+
+    async def _list_former_categories(
+        self, context: RequestContext
+    ) -> FormerCategories:
+        read = partial(
+            send,
+            self._routes.forwarder.inventory.call,
+            stale=context.request.stale,
+            resend=True,
+            deadline=context.deadline,
+        )
+        try:
+            history = await read(calls.GET_CATEGORY_HISTORY())
+        except ApiError as error:
+            # The processes of the previous release do not know the call.
+            if error.code != "bad_request" and "upgrading" not in error.details:
+                raise
+            return FormerCategories(())
+        if not (history.renamed or history.redirected):
+            return FormerCategories(())
+        present = await list_categories(read, REDIRECT_CATEGORIES_MAX)
+        return FormerCategories(tuple(list_former_paths(history, present)))
 
     async def _may_be_stored(
         self, context: RequestContext[calls.FindRedirectArgs]

@@ -8,7 +8,7 @@ from urllib.parse import unquote
 
 from cartnet.shop.catalogue import view
 from cartnet.shop.pages.tables import PageRow
-from cartnet.shop.redirects.lookup import find_item, find_row
+from cartnet.shop.redirects.lookup import find_item, find_other_variant, find_row
 from cartnet.shop.redirects.paths import handles_in, path_of
 
 if TYPE_CHECKING:
@@ -31,6 +31,8 @@ def find_dead_ends(tables: Tables, targets: Sequence[str]) -> tuple[str, ...]:
 
 
 def _is_missing(tables: Tables, address: str) -> bool:
+    if find_other_variant(tables, address):
+        return False
     if handles_in(address):
         return find_item(tables, address) is None
     found = _ITEM_OR_PAGE.fullmatch(path_of(address))

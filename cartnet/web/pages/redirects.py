@@ -6,12 +6,22 @@ address gets 503 while the inventory is unavailable.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
+from cartnet.base.categories import parse_category_url
 from cartnet.base.errors import ApiError
-from cartnet.shop.redirects.calls import FIND_REDIRECT, REQUESTED_CHARACTERS_MAX
-from cartnet.shop.redirects.listings import ListingIndex, match_listing, product_slug
+from cartnet.shop.redirects.calls import (
+    FIND_REDIRECT,
+    LIST_FORMER_CATEGORIES,
+    REQUESTED_CHARACTERS_MAX,
+)
+from cartnet.shop.redirects.listings import (
+    REDIRECT_CATEGORIES_MAX,
+    ListingIndex,
+    match_listing,
+    product_slug,
+)
 from cartnet.shop.redirects.paths import digest_of, handles_in, path_of, to_ascii
 from cartnet.shop.search.calls import list_categories
 from cartnet.shop.visits.sources import SOURCE_PARAMETERS
@@ -23,14 +33,11 @@ from cartnet.web.pages.urls import item_url
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable
+    from re import Match
 
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.pages.catalogue import CatalogueReader
-
-
-REDIRECT_CATEGORIES_MAX: Final = 2_000
-"""The most categories among which an old category's address is looked up."""
 
 
 class Moved(NamedTuple):
@@ -112,10 +119,23 @@ async def find_redirect(
         moved = await _look_up(f"/product/{quote(slug, safe='')}", catalogue, seconds)
         if moved and moved.location.startswith("/items/"):
             return moved
-    if not (listing := match_listing(address)):
-        return None
+    listing = match_listing(address)
+    return await _find_listing(listing, catalogue, seconds) if listing else None
+
+
+async def _find_listing(
+    listing: Match[str], catalogue: CatalogueReader, seconds: float
+) -> Moved | None:
     index = ListingIndex(await list_categories(catalogue.read, REDIRECT_CATEGORIES_MAX))
-    return Moved(target) if (target := index.find(listing)) else None
+    former: tuple[str, ...] = ()
+    if not index.has_whole_path(listing):
+        former = (await catalogue.read(LIST_FORMER_CATEGORIES(), seconds)).categories
+        index.add_former(former)
+    if not (target := index.find(listing)):
+        return None
+    if parse_category_url(target)[0] in former:
+        return await _look_up(target, catalogue, seconds)
+    return Moved(target)
 
 
 async def _look_up(
@@ -127,7 +147,8 @@ async def _look_up(
         if error.code in ("not_found", "bad_request"):
             return None
         raise
-    return Moved(found.target or item_url(found.item or ""))
+    query = "?choose" if found.choose else ""
+    return Moved(found.target or item_url(found.item or "") + query)
 
 
 async def or_redirect[T](

@@ -147,3 +147,19 @@ def test_only_a_redirect_with_a_query_precedes_a_handle(group):
     assert find(group, "/products/tee?variant=2&utm_source=x") == "/items/b"
     assert find(group, "/products/tee?variant=3") == "a"
     assert find(group, "/products/tee") == "a"
+
+
+def test_variant_that_an_import_removes_leads_to_its_product(group):
+    small = StagedItem("s", "Hat", 5, group="Hat", handle="hat")
+    others = [StagedItem(f"i{n}", "Cup", 5, handle=f"h{n}") for n in range(400)]
+    commit(group, "a", [small, StagedItem("m", "Hat", 5, group="Hat"), *others])
+    finish_work(group)
+    commit(group, "b", [StagedItem("m")], replace=True)
+
+    def look_up():
+        assert find(group, "/items/s") == find(group, "/products/hat") == "m"
+        assert find(group, "/items/m") is find(group, "/products/h1") is None
+
+    look_up()
+    finish_work(group)
+    assert sqlite_steps(group, look_up) < 120

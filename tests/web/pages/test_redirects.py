@@ -6,6 +6,7 @@ import pytest
 from twisted.internet.defer import fail
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.catalogue.merger import IDLE_SECONDS
 from cartnet.shop.redirects.routes import REDIRECT_DELAY_SECONDS_MAX
 from tests.web.pages.shop_fixture import PagesTestCase
 
@@ -57,10 +58,84 @@ class RedirectTests(PagesTestCase):
         self.assertEqual(self.console.request("HEAD", "/products/hat").status, 301)
         self.assertEqual(self.console.request("POST", "/products/hat").status, 404)
 
+    def test_hidden_or_removed_variant_leads_to_its_product(self) -> None:
+        for size in ("L", "M", "S", "XS"):
+            self.put(f"coat/{size}", group="Coat", option=size)
+        self.call("change_item", item="coat/XS", handle="coat")
+        self.call("change_item", item="coat/S", handle="parka")
+        self.put("tee", hidden=True)
+        self.put("tee~~Red", group="Tee", option="Red")
+        self.put("draft", group="Draft", handle="draft", hidden=True)
+        self.check({"/items/coat%2FXS": 200})
+        self.call("change_item", item="coat/S", hidden=True)
+        self.call("change_item", item="coat/L", handle="other")
+        self.call("remove_item", item="coat/XS")
+
+        gone = ["/items/coat%2FXS", "/items/coat%2FS?choose"]
+        gone += ["/products/coat", "/products/parka", "/shop/coats/coat/"]
+        self.check(dict.fromkeys(gone, "/items/coat%2FL?choose"))
+        self.check({"/items/tee": "/items/tee~~Red?choose"})
+        missing = ["/items/draft", "/products/draft", "/items/x", "/items/%00"]
+        self.check(dict.fromkeys(missing, 404))
+        targets = self.call("check_redirect_targets", targets=gone + missing)
+        self.assertEqual(targets["missing"], missing)
+        self.redirect(dict.fromkeys(gone, "/search"))
+        self.check(dict.fromkeys(gone, "/search"))
+
+    def rename(self, category: str, to: str) -> None:
+        body, bearer = {"category": category, "to": to}, f"Bearer {self._session}"
+        found = self.console.api(
+            "POST", "/categories/rename", body, Authorization=bearer
+        )
+        self.assertEqual(found.status, 200, found.json)
+        self.console.shop.clock.pump([IDLE_SECONDS] * 3)  # Let the job finish.
+
+    def test_old_addresses_of_former_categories(self) -> None:
+        names = "Men > Hats", "Women > Hats", "Bags", "Sale > Bags", "Sale > Mugs"
+        for number, name in enumerate((*names, "Home > Mugs > Big")):
+            self.put(str(number), category=name)
+        self.put("draft", category="Secret", hidden=True)
+        self.rename("Men", "Gents")
+        self.rename("Gents", "Him")
+        self.rename("Bags", "Totes")
+        self.rename("Home > Mugs", "Home > Cups")
+        self.rename("Secret", "Soon")
+        self.redirect({"/categories/Old%20Pots": "/categories/Home"})
+
+        self.check(
+            {
+                "/collections/gents": "/categories/Him",
+                "/product-category/men/hats/": "/categories/Gents/Hats",
+                "/categories/Gents/Hats": "/categories/Him/Hats",
+                "/collections/old-pots": "/categories/Home",
+                # A whole path precedes a name, and a present name a former one.
+                "/collections/bags": "/categories/Totes",
+                "/collections/mugs": "/categories/Sale/Mugs",
+                "/collections/hats": 404,
+                "/collections/secret": 404,
+            }
+        )
+        former = self.console.api("GET", "/categories/former").json["categories"]
+        self.assertIn("Home > Mugs > Big", former)
+        self.assertNotIn("Secret", former)
+        self.put("tie", category="Men")
+        self.check({"/collections/men": "/categories/Men"})
+
+    def test_older_inventory_knows_no_former_categories(self) -> None:
+        self.put("hat", category="Men > Hats")
+        send = self.console.shop.send
+
+        def refuse(member, call, *args, **options):
+            if call == "get_category_history":
+                return fail(ApiError("bad_request", "There is no such call."))
+            return send(member, call, *args, **options)
+
+        self.patch(self.console.shop, "send", refuse)
+        self.check({"/collections/hats": "/categories/Men/Hats", "/collections/x": 404})
+
     def test_renamed_category(self) -> None:
         self.put("hat", category="Men > Hats")
-        body, bearer = {"category": "Men", "to": "Für ihn"}, f"Bearer {self._session}"
-        self.console.api("POST", "/categories/rename", body, Authorization=bearer)
+        self.rename("Men", "Für ihn")
         new = "/categories/F%C3%BCr%20ihn"
         self.check(
             {
