@@ -92,8 +92,15 @@ def test_merged_category_redirects(browsers, shop):
     shop.put_item("MUG", "Mug", category="Küche > Ann's mugs > Big")
     shop.put_item("POT", "Pot", category="Küche")
     shop.put_item("CUP", "Cup", category="Cups")
+    big = {"label": "Big", "path": "/categories/K%C3%BCche/Ann%27s%20mugs/Big"}
+    kitchen = {"label": "Küche", "path": "/categories/K%C3%BCche"}
+    menu = [big, kitchen, big | {"label": "Huge"}]
+    change_settings(shop, {"menu": menu, "home_category": "Küche > Ann's mugs"})
     page = open_page(browsers, shop, "items")
     merge("Küche > Ann's mugs", "Cups")
+    settings = shop.operator.call("get_settings")
+    assert settings["menu"] == [{"label": "Cups", "path": "/categories/Cups"}, kitchen]
+    assert settings["home_category"] == "Cups"
     assert target_of("K%C3%BCche/Ann%27s%20mugs") == "/categories/Cups"
     assert target_of("K%C3%BCche/Ann%27s%20mugs/Big") == "/categories/Cups"
     assert shop.operator.call("list_redirects")["total"] == 2

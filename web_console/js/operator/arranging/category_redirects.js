@@ -1,8 +1,8 @@
 // @ts-check
-// Keeps a category's address working after all its items have moved to another category.
+// Keeps a category's address and links working after all its items have moved to another category.
 
 import { CATEGORY_SEPARATOR } from "../../../generated/constants.js";
-import { api } from "../../lib/api.js";
+import { api, newIdempotencyKey } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
 import { findWhile } from "../items/item_api.js";
 import { attempt } from "../widgets/requests.js";
@@ -28,11 +28,48 @@ export function redirectEmptiedCategories(moves, to) {
     await removeCategoryRedirect(to);
     const redirects = emptied.map((category) => ({ source: categoryUrl(category), target }));
     await api("POST", "/redirects", { body: { redirects } });
+    if (to) await updateLinks(emptied, to);
   };
   const warning =
-    "Links to the old category may no longer work, because no redirect could be saved. " +
-    "Somebody with the Settings permission can add one under Redirects.";
+    "Links to the old category may no longer work, because they could not be updated. Somebody " +
+    "with the Settings permission can add a redirect, and check the menu and the home page.";
   return attempt(redirect, () => toast(warning, null, { persistent: true }));
+}
+
+/** Replace the emptied categories with the category `to`, in the menu and on the home page. */
+async function updateLinks(/** @type {string[]} */ emptied, /** @type {string} */ to) {
+  /** @type {Api.Settings} */
+  const { menu = [], home_category, version } = await api("GET", "/settings");
+  const isOutdated = (/** @type {Api.MenuLink} */ link) => emptied.includes(categoryAt(link.path));
+  const links = menu.filter((link) => !isOutdated(link));
+  const first = menu.find(isOutdated);
+  // One link to the new category is enough. It keeps a label that the owner has chosen.
+  if (first && !links.some(({ path }) => categoryAt(path) === to)) {
+    const label = first.label === nameOf(categoryAt(first.path)) ? nameOf(to) : first.label;
+    links.splice(menu.indexOf(first), 0, { label, path: categoryUrl(to) });
+  }
+  const changes = {
+    ...(first && { menu: links }),
+    ...(emptied.includes(home_category ?? "") && { home_category: to }),
+  };
+  if (Object.keys(changes).length === 0) return;
+  const body = { ...changes, expected_version: version };
+  await api("PATCH", "/settings", { body, key: newIdempotencyKey() });
+}
+
+/** Return the last level of a category. */
+function nameOf(/** @type {string} */ category) {
+  return category.split(CATEGORY_SEPARATOR).at(-1) ?? "";
+}
+
+/** Return the category at an address of the storefront, or "" if it is another page. */
+function categoryAt(/** @type {string} */ address) {
+  const levels = address.match(/^\/categories\/([^?#]+)/)?.[1].split("/") ?? [];
+  try {
+    return levels.filter(Boolean).map(decodeURIComponent).join(CATEGORY_SEPARATOR);
+  } catch {
+    return ""; // A percent sign is not followed by valid UTF-8.
+  }
 }
 
 /** Remove any redirect from a category that is in use again, so that no loop can form. */
