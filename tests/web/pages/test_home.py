@@ -80,6 +80,11 @@ class HideSoldOutTests(HomeTestCase):
         self.assertEqual(self.page("/offers").cards, ["bowl"])
         self.assertEqual(self.page("/search?q=lamp").cards, [])
 
+    def test_index_of_categories_has_no_counts(self) -> None:
+        self.assertIn("Light", self.page("/categories").texts("main//ul//a"))
+        self.change(hide_sold_out=False)
+        self.assertIn("Light 1 product", self.page("/categories").texts("main//ul//a"))
+
     def test_sold_out_category_still_has_its_page(self) -> None:
         page = self.page("/categories/Light")
 
