@@ -101,3 +101,18 @@ def test_method_that_a_code_names_is_not_removed(browsers, shop):
     click(page, "Save")
 
     expect(page.get_by_text("The discount code FREE uses")).to_be_visible()
+
+
+def test_new_code_does_not_replace_one_that_was_created_meanwhile(browsers, shop):
+    browsers.allow_error("status of 409")
+    page = open_page(browsers, shop, "discounts")
+    click(page, "Create discount …")
+    modal = page.get_by_role("dialog")
+    fill(modal, {"Code": "TEN", "Percentage": "50"})
+    shop.operator.call("put_discount", {"code": "TEN", "percent": "10"})
+
+    click(modal, "Create discount")
+
+    expect(modal).to_contain_text("The shop already has this code.")
+    (code,) = shop.operator.call("list_discounts")["discounts"]
+    assert float(code["percent"]) == 10

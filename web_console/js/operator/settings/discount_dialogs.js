@@ -106,6 +106,8 @@ export function editDiscount({ shop, account }, discount, existing, done) {
         ...Object.fromEntries(terms.map(({ name }) => [name, values[name]])),
         ...optionalArguments({ ...rules, once_per_customer: once.value }, discount),
         free_shipping: values.kind === "free_shipping",
+        // Somebody else may have created the code since the list was loaded.
+        ...(!discount && { if_absent: true }),
       };
       const listed = discount?.categories ? (await api("GET", "/discounts")).discounts : [];
       const current = listed.find((each) => each.code === discount.code);
