@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import os
-import time
+from concurrent.futures import wait
 from contextlib import closing
 from dataclasses import replace
-from threading import Event
+from threading import Barrier, Event
+from types import SimpleNamespace
 
 import pytest
 
@@ -60,10 +61,23 @@ def test_the_buckets_own_restore_and_listing_stop_too(shop, tmp_path):
 
 
 def test_a_slow_listing_may_take_longer_than_the_limit(tmp_path, monkeypatch):
+    """Each entry advances a fake clock, which the watcher reads before the next one."""
+    now, waits, entry_read = 0.0, 0, Barrier(2, timeout=30)
+
     def scan_slowly(path):
+        nonlocal now
         for entry in scan(path):
-            time.sleep(0.1)
+            now += 0.2
+            entry_read.wait()
             yield entry
+
+    def wait_for_one_entry(futures, _timeout):
+        nonlocal waits
+        waits += 1
+        if waits > 10:
+            return wait(futures)
+        entry_read.wait()
+        return SimpleNamespace(done=set())
 
     FolderBucket(tmp_path).put("a/0", b"")
     for number in range(1, 10):
@@ -71,4 +85,6 @@ def test_a_slow_listing_may_take_longer_than_the_limit(tmp_path, monkeypatch):
     scan = os.scandir
     with monkeypatch.context() as patch:
         patch.setattr(os, "scandir", scan_slowly)
+        patch.setattr(watched_folder, "time", SimpleNamespace(monotonic=lambda: now))
+        patch.setattr(watched_folder, "wait", wait_for_one_entry)
         assert len(watched_folder.WatchedFolder(tmp_path).objects("a")) == 10
