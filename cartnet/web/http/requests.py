@@ -15,6 +15,7 @@ from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.rpc.field_types import Key
 from cartnet.replication.rpc.requests import Request
 from cartnet.replication.rpc.strict_json import NotJson, parse_strictly
+from cartnet.shop.staff_orders.calls import CREATE_ORDER
 from cartnet.web.http.cookies import TOKEN, is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError
 
@@ -133,6 +134,10 @@ def read_call(
         if name in args:
             raise ApiError("bad_request", f"{name} is already given in the path")
         args[name] = value
+    if route.call is CREATE_ORDER and "returned" in args and header(request, "Origin"):
+        # A console page of 0.13.0 may still be open. It omits an unticked box, and has
+        # no way to notice an upgrade. Only the shop's own pages get here with `Origin`.
+        args.setdefault("restock_returned", False)
     return Request(
         id=0,
         call=route.call.name,
