@@ -33,9 +33,6 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.tables import Scope
     from cartnet.shop.orders.unit_counts import Exchange
 
-SETTLED_KEY: Final = "exchange_settled"
-"""The key of a free order's metadata that holds the reason of an accepted problem."""
-
 _MAY_HAVE_PROBLEM: Final = """
   SELECT free.log_index FROM orders AS free
   JOIN orders AS paid ON paid.log_index = free.copied_from
@@ -120,9 +117,8 @@ def _find_problems(tables: Tables, counts: UnitCounts) -> dict[str, ExchangeProb
             reason, units = "original_refunded", each.refunded
         else:
             continue
-        is_accepted = (free.meta or {}).get(SETTLED_KEY) == f'"{reason}"'
         # An erased order has lost its metadata, and has no customer to settle with.
-        if units and not is_accepted and free.user != GUEST_PREFIX:
+        if units and not each.has_accepted(reason) and free.user != GUEST_PREFIX:
             problems[free.id] = ExchangeProblem(reason, to_lines(units))
     return problems
 

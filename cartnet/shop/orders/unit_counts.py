@@ -12,7 +12,7 @@ exchange, each later refund and exchange stores how many sold units it took.
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.replication.objects import group
 from cartnet.shop.checkout.commands import RequestedLine
@@ -31,6 +31,9 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.results import Order, StaffEntry
     from cartnet.shop.refunds.results import RefundedLine
+
+_SETTLED_KEY: Final = "exchange_settled"
+"""The key of a free order's metadata that holds the reason of an accepted problem."""
 
 
 def units_by_item(lines: Iterable[RequestedLine | RefundedLine]) -> Counter[str]:
@@ -72,17 +75,23 @@ class Exchange(NamedTuple):
         is_gone = free.status == "cancelled" or free.delivery == "returned"
         return is_gone or not free.unrefunded_units()
 
+    def has_accepted(self, reason: str) -> bool:
+        """Return whether staff have dismissed the problem with this reason."""
+        return (self.order.meta or {}).get(_SETTLED_KEY) == f'"{reason}"'
+
 
 class _DebtChange(NamedTuple):
     """An order event that makes the shop owe units, or that may settle owed units.
 
     :ivar undone_id: The id of the free order that the event undid, so that the units
         are owed. It is None for a refund or a new exchange.
+    :ivar settled_after: The number of the event after which a change settles this debt.
     """
 
     event: int
     units: Counter[str]
     undone_id: str | None = None
+    settled_after: int = 0
 
 
 def is_counting(tables: Tables) -> bool:
@@ -196,18 +205,25 @@ class UnitCounts:
     def _replay_debts(self) -> tuple[dict[str, Counter[str]], Counter[str]]:
         """Return the debts, oldest first, and the units of them that were settled.
 
-        Only the refunds and exchanges that stored no decision settle debts here, and
-        only those debts that came before them.
+        Only the refunds and exchanges that stored no decision settle debts here. They
+        settle the debts that came before them. They also settle a later debt that staff
+        have dismissed, if its units had already come back.
         """
         debts: dict[str, Counter[str]] = {}
+        unmatched: dict[int, Counter[str]] = {}
         settled = Counter[str]()
         if any(each.is_undone for each in self.exchanges):
             changes = sorted(self._list_debt_changes(), key=lambda each: each.event)
-            for _, units, undone_id in changes:
+            for event, units, undone_id, settled_after in changes:
                 if undone_id is None:
-                    settled += _settle(debts, units)
+                    matched = _settle(debts, units)
+                    unmatched[event] = units - matched
                 else:
-                    debts[undone_id] = units
+                    recent = {e: it for e, it in unmatched.items() if e > settled_after}
+                    matched = _settle(recent, units)
+                    unmatched |= recent
+                    debts[undone_id] = units - matched
+                settled += matched
         return debts, settled
 
     def _list_debt_changes(self) -> Iterator[_DebtChange]:
@@ -229,12 +245,14 @@ class UnitCounts:
                 ends = [e for e in own if e.what in ("cancelled", "returned")]
                 refunded = [e for e in own if e.what == "refund_done"]
                 end = ends[0] if ends else (refunded or own)[-1]
-                yield _DebtChange(end.number, each.units, each.order.id)
+                is_dismissed = each.has_accepted("refund_missing")
+                start = own[0] if is_dismissed and is_counting(self._tables) else end
+                yield _DebtChange(end.number, each.units, each.order.id, start.number)
 
 
-def _settle(debts: dict[str, Counter[str]], units: Counter[str]) -> Counter[str]:
-    """Reduce the oldest debts by some units, and return the units that this used."""
+def _settle[K](balances: dict[K, Counter[str]], units: Counter[str]) -> Counter[str]:
+    """Reduce the oldest balances by some units, and return the units that this used."""
     rest = units
-    for order_id, debt in debts.items():
-        debts[order_id], rest = debt - rest, rest - debt
+    for key, balance in balances.items():
+        balances[key], rest = balance - rest, rest - balance
     return units - rest

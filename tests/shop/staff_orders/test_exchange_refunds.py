@@ -228,12 +228,60 @@ def test_refund_from_before_the_upgrade_has_settled_its_debt():
     cancel(shop, exchange(shop, order, restock_returned=True))
     shop.refund(order, lines=[MUG], restock=False)
 
-    for group in shop.groups.values():
-        group.upgrade(versions.V15)
+    upgrade(shop)
 
     assert (counts(shop, order), problems(shop)) == ((2, 0, 0), [])
     cancel(shop, order)
     assert out(shop) == (0, 0)
+    shop.stop()
+
+
+def dismiss_debt(shop, free):
+    meta = [["exchange_settled", '"refund_missing"']]
+    shop.staff("annotate_order", order=free["id"], meta=meta)
+
+
+def upgrade(shop):
+    for group in shop.groups.values():
+        group.upgrade(versions.V15)
+
+
+@pytest.mark.parametrize("is_undone_before", [True, False])
+@pytest.mark.parametrize("restock_returned", [True, False])
+def test_old_refund_has_settled_a_later_debt_that_staff_dismiss(
+    restock_returned, is_undone_before
+):
+    """Either the exchange or the refund has restocked the one returned mug."""
+    shop = Bookshop(version=versions.V14)
+    order = sell(shop)
+    free = exchange(shop, order, restock_returned=restock_returned)
+    shop.refund(order, lines=[MUG], restock=not restock_returned)
+    if not is_undone_before:
+        upgrade(shop)
+    cancel(shop, free)
+    assert problems(shop) == ["refund_missing"]
+    dismiss_debt(shop, free)
+    if is_undone_before:
+        upgrade(shop)
+
+    assert (counts(shop, order), out(shop)) == ((2, 0, 0), (2, 0))
+    shop.refund(order, lines=[MUG])
+    assert out(shop) == (1, 0)
+    cancel(shop, order)
+    assert out(shop) == (0, 0)
+    shop.stop()
+
+
+def test_refund_from_before_an_exchange_settles_none_of_its_debt():
+    shop = Bookshop(version=versions.V14)
+    order = sell(shop)
+    shop.refund(order, lines=[MUG], restock=False)
+    dismiss_debt(shop, cancel(shop, exchange(shop, order, restock_returned=True)))
+    upgrade(shop)
+
+    assert counts(shop, order) == (1, 0, 1)
+    cancel(shop, order)
+    assert out(shop) == (1, 0)
     shop.stop()
 
 
