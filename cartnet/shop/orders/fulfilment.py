@@ -28,7 +28,7 @@ from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.return_plans import EXCHANGING, plan_cancellation
 from cartnet.shop.orders.steps.tables import check_idle
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
-from cartnet.shop.orders.unit_counts import count_if_exchanged, to_lines
+from cartnet.shop.orders.unit_counts import count_if_exchanged, is_counting, to_lines
 from cartnet.shop.payments.late import match_with_successor
 from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.pricing.order_prices import decode_breakdown
@@ -36,7 +36,7 @@ from cartnet.shop.refunds import history as refund_history
 from cartnet.shop.refunds import moves, restocks, shipping_hold
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds.history import CANCELLATION, MOVED
-from cartnet.shop.refunds.restocks import ReturnPlan
+from cartnet.shop.refunds.restocks import ALL_UNITS, NO_UNITS, ReturnPlan
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -335,17 +335,20 @@ def cancel(
     # Only staff can cancel an order without restocking it.
     restock = command.restock or command.by is None
     plan = plan_cancellation(tables, counts, restock=restock) if counts else None
+    stores_plan = is_counting(tables)
     if refunds.cancels_by_refund(tables, order):
         order = refunds.refund_remainder(
             tables, index, now, order, restock=restock, plan=plan
         )
-        restock = False  # The refund restocks the lines instead.
+        plan, restock = NO_UNITS, False  # The refund restocks the lines instead.
     # Restocking a whole order leaves out only what its exchanges have restocked.
     elif counts and plan and not (restock and counts.has_restocked_all):
-        # Store even an empty plan, or a restore would restock the whole order.
         plan = plan if restock else replace(plan, sold=())
-        order = replace(order, return_plan=plan.encode())
         restock = plan.needs_inventory(restock=restock)
+    else:
+        plan = ALL_UNITS if restock else NO_UNITS
+    if stores_plan:
+        order = replace(order, return_plan=plan.encode())
     _cancel(tables, now, order, user, command.reason, restock=restock)
     return orders.response_or_saga(tables, orders.reload(tables, order))
 

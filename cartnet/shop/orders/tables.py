@@ -229,7 +229,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar added_to: The log index of the first order, if a replacement has made this one
         an addition to it. Any other addition's first order is ``copied_from``.
     :ivar return_plan: The ``ReturnPlan`` of its cancellation as JSON, with the units
-        to restock. It is null if a refund or a whole restock does that.
+        to restock. It may be null after an expiry, after a refund in Stripe's
+        dashboard, or if the cancellation is older than format version 15.
     """
 
     log_index: int

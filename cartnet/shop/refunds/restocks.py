@@ -1,7 +1,8 @@
 """A shard's records of the units that refunds and cancellations put back into stock.
 
-A refund normally restocks its lines, and a cancellation without a refund restocks the
-whole order. Where that would be wrong, the shard stores a :class:`ReturnPlan`.
+A refund normally restocks its lines, and an expiry restocks the whole order. Where that
+would be wrong, the shard stores a :class:`ReturnPlan`. It also stores one whenever
+somebody cancels an order, so that a restore knows what the inventory should have done.
 """
 
 from __future__ import annotations
@@ -32,19 +33,24 @@ class ReturnPlan(msgspec.Struct, frozen=True, omit_defaults=True):
         can be restocked.
     :ivar exchange: The id of the free order whose returned units are refunded, if any.
     :ivar returns_code: Whether the order's use of its discount code stops counting.
+    :ivar is_whole: Whether the inventory restocks the whole order instead of ``sold``.
     """
 
     sold: tuple[RequestedLine, ...]
     exchange: str | None = None
     returns_code: bool = False
+    is_whole: bool = False
 
     def needs_inventory(self, *, restock: bool) -> bool:
         """Return whether it changes the stock, or the uses of a discount code."""
-        return self.returns_code or (restock and bool(self.sold))
+        return self.returns_code or (restock and (self.is_whole or bool(self.sold)))
 
     def encode(self) -> str:
         return msgspec.json.encode(self).decode()
 
+
+NO_UNITS: Final = ReturnPlan(())
+ALL_UNITS: Final = ReturnPlan((), is_whole=True)
 
 decode_plan: Final = msgspec.json.Decoder(ReturnPlan).decode
 
@@ -65,12 +71,13 @@ def of_refund(order: OrderRow, row: RefundRow) -> RestockBegun:
 def of_cancellation(order: OrderRow) -> RestockBegun:
     """Describe the restock of a cancellation that has no refund to restock it.
 
-    If it has a plan, the inventory treats it as a refund whose id is the order's own
-    log index.
+    Unless it restocks the whole order, the inventory treats it as a refund whose id is
+    the order's own log index.
     """
-    if order.return_plan is None:
+    plan = ALL_UNITS if order.return_plan is None else decode_plan(order.return_plan)
+    if plan.is_whole:
         return RestockBegun(order.order_id, order.log_index)
-    return _describe(order, order.log_index, decode_plan(order.return_plan))
+    return _describe(order, order.log_index, plan)
 
 
 def _describe(order: OrderRow, refund: int, plan: ReturnPlan) -> RestockBegun:

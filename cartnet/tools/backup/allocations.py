@@ -36,6 +36,7 @@ from cartnet.shop.orders.swap_history.reads import (
 )
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history
+from cartnet.shop.refunds.restocks import decode_plan
 from cartnet.shop.swaps.commands import RequestedSwap, Swapped, SwappedItem, SwapStock
 from cartnet.shop.swaps.stock import store_decision
 
@@ -175,13 +176,13 @@ def _ensure_item(inventory: GroupCopy, item: str, name: str, price: int) -> None
 
 
 def is_restocked_in_full(shard: GroupCopy, order: OrderRow) -> bool:
-    """Return whether an order was cancelled, with no refund up to that point.
+    """Return whether an order's cancellation has returned all its units to stock.
 
-    Such a cancellation returns all units to stock. If the order already had a refund,
-    its units are restocked refund by refund instead. A return plan names its units too.
+    Without a return plan, that is assumed unless the order already had a refund. Its
+    units are then restocked refund by refund instead.
     """
     if order.return_plan is not None:
-        return False
+        return decode_plan(order.return_plan).is_whole
     changes = order_events.changes(shard.objects, order, None)
     for count, change in enumerate(changes, 1):
         if change.what == "cancelled":

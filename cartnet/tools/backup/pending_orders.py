@@ -113,7 +113,7 @@ def _undo_lost_restocks(
 
     The restock of a whole order is kept if the order can simply be cancelled again. It
     is undone if cancelling needs a refund, because Stripe would pay that refund out a
-    second time.
+    second time. It is also undone if a later cancellation has decided otherwise.
     """
     objects = inventory.objects
     known = {(it.index, it.refund) for it, _ in restocks.list_partial(shard.objects)}
@@ -127,6 +127,7 @@ def _undo_lost_restocks(
         order = shard.objects.get(OrderRow, index)
         if order is not None and (
             index in restocked_in_part
+            or restocks.of_cancellation(order).refund is not None
             or (order.status != "cancelled" and cancels_by_refund(shard.objects, order))
         ):
             whole = objects.get(RestockRow, (shard_id, index))

@@ -6,7 +6,7 @@ username-to-shard directory are adjusted to match the shards.
 
 - Stock that is allocated to an order that no shard has goes back into stock.
 - An order, or a refund's restock, that the inventory lacks is applied to the stock.
-- A cancellation that the inventory lacks is restocked, or reported if it was staff's.
+- A cancellation that the inventory lacks is restocked, if it restocked the first time.
 - If a shard lacks a restocked refund, its units are taken from stock again.
 - If a shard lacks a restocked cancellation, the order is cancelled again. An order that
   was paid through Stripe or partly refunded instead takes its units again.
@@ -329,27 +329,28 @@ def _reconcile_orders(
 def _repeat_lost_restocks(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy
 ) -> Iterator[str]:
-    """Restock the orders that were cancelled after the inventory's copy was made.
+    """Restock the cancelled orders whose restock the inventory's copy lacks.
 
-    Staff can cancel without restocking, which the shard does not record. Their
-    cancellations therefore only get a note.
+    Before format version 15, the shard did not record whether staff had restocked. Such
+    a cancellation only gets a note, and only if it is newer than the inventory's copy.
     """
     progress = inventory.objects.get(ShardProgressRow, shard_id)
-    unknown = "number > ? AND what = 'cancelled' ORDER BY number"
     last_known = progress.events if progress else 0
-    for event in shard.objects.select(OrderEventRow, unknown, last_known):
+    cancellations = "what = 'cancelled' ORDER BY number"
+    for event in shard.objects.select(OrderEventRow, cancellations):
         key = shard_id, event.order_index
         order = shard.objects.get(OrderRow, event.order_index)
         allocation = inventory.objects.get(AllocationRow, key)
         if (
             order is None
             or allocation is None
-            or not is_restocked_in_full(shard, order)
             or inventory.objects.get(RestockRow, key) is not None
+            or (order.return_plan is None and event.number <= last_known)
+            or not is_restocked_in_full(shard, order)
             or shard.objects.get(HoldRow, order.log_index) is not None
         ):
             continue
-        if event.by in (None, order.username):
+        if order.return_plan is not None or event.by in (None, order.username):
             shard.objects.put(HoldRow(order.log_index, 0))  # Its restock is due again.
             yield f"{describe(allocation)} has a cancellation: it is restocked again"
         else:

@@ -64,25 +64,7 @@ def orders(shop: ShopCopy) -> Iterator[tuple[GroupCopy, OrderRow]]:
             yield shard, order
 
 
-def undetectable_losses(shop: ShopCopy) -> set[str]:
-    """Return the cancelled orders whose restock only the inventory has lost.
-
-    They look like orders that staff cancelled without restocking.
-    """
-    allocated = rows(
-        shop.inventory,
-        "SELECT group_id || '-' || order_index FROM takings"
-        " EXCEPT SELECT group_id || '-' || order_index FROM returns",
-    )
-    query = (
-        "SELECT order_id FROM orders WHERE status = 'cancelled' AND refunds = 0"
-        " AND log_index NOT IN (SELECT log_index FROM holds)"
-    )
-    finished = [row for shard in shop.shards for row in rows(shard, query)]
-    return {order for (order,) in {*allocated} & {*finished}}
-
-
-def assert_follows_the_shards(shop: ShopCopy, not_restocked: set[str]) -> None:
+def assert_follows_the_shards(shop: ShopCopy) -> None:
     """Assert that stock and code counts are those that the shards' orders imply."""
     expected_stock, expected_uses = Counter(dict.fromkeys("ABC", STOCK)), Counter[str]()
     exchanged = defaultdict(Counter)
@@ -101,7 +83,7 @@ def assert_follows_the_shards(shop: ShopCopy, not_restocked: set[str]) -> None:
         for line in [line for plan in plans for line in plan.sold]:
             units[line.item] -= line.quantity
         is_whole = order.status == "cancelled" and not order.refunds
-        if is_whole and order.order_id not in not_restocked:
+        if is_whole:
             units.clear()
         expected_stock.subtract(units - exchanged[order.order_id])
         breakdown = decode_breakdown(order.breakdown)

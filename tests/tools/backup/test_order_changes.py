@@ -27,7 +27,6 @@ from tests.tools.backup.reconciliation import (
     assert_follows_the_shards,
     copied,
     restored,
-    undetectable_losses,
     uses,
 )
 from tests.verification.offline.cluster_files import ClusterFiles, topology
@@ -57,9 +56,8 @@ def carry_on(history, shop):
 
 
 def check_restore(shop, reconcile=restored):
-    not_restocked = undetectable_losses(shop)
     reconcile(shop)
-    assert_follows_the_shards(shop, not_restocked)
+    assert_follows_the_shards(shop)
 
 
 def swap_twice_and_cancel(history, order):

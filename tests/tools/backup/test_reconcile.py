@@ -145,7 +145,7 @@ class LossTests(LossCase):
         self.assertIn("has a cancellation: it is restocked again", report)
         self.assertEqual(units, 2)
 
-    def test_lost_restock_of_staffs_cancellation_is_reported(self) -> None:
+    def test_lost_restock_of_staffs_old_cancellation_is_reported(self) -> None:
         report, units = self.lose_restock("eve")
 
         self.assertIn("may have lost its restock", report)

@@ -38,7 +38,6 @@ from tests.tools.backup.reconciliation import (
     orders,
     restored,
     rows,
-    undetectable_losses,
     uses,
 )
 from tests.verification.offline.cluster_files import topology
@@ -71,7 +70,7 @@ def check_random_cuts(seed: int) -> None:
 def _check_reconciliation(
     shop: ShopCopy, reconcile: Callable[[ShopCopy], str], *, is_scarce: bool
 ) -> None:
-    before, not_restocked = refunds(shop), undetectable_losses(shop)
+    before = refunds(shop)
     known = {order.order_id for _, order in orders(shop)}
     restocks = rows(
         shop.inventory, "SELECT group_id, order_index, refund FROM partial_returns"
@@ -87,7 +86,7 @@ def _check_reconciliation(
     reported = [line.split()[1] for line in notes.splitlines() if "has lost" in line]
     assert Counter(reported) >= Counter(order for order in lost if order in known)
     if not is_scarce:
-        assert_follows_the_shards(shop, not_restocked)
+        assert_follows_the_shards(shop)
 
 
 @pytest.mark.parametrize("seed", range(2))
