@@ -117,6 +117,7 @@ def edit_pages(call: Client, shop: Bookshop) -> None:
     call("import_redirects", file=call("export_redirects"))
     call("list_redirects")
     call("find_redirect", path="/old")
+    call("list_former_categories")
     call("remove_redirect", source="/old")
     reviews = b"product_SKU,rating,date\ngone,5,1970-01-02\ntea,4,1970-01-02\n"
     call("import_product_reviews", file=reviews, check="true")
