@@ -172,7 +172,19 @@ def format_date(day: date) -> str:
 
 def format_datetime(moment: datetime) -> str:
     """Format a date and a time of day, with the name of the moment's time zone."""
-    day = format_date(moment)
+    return _with_time(format_date(moment), moment)
+
+
+def format_weekday_and_time(moment: datetime) -> str:
+    """Format a moment without its year, as in ``Freitag, 5. März, 18:00 MEZ``."""
+    skeletons = current_locale().datetime_skeletons
+    short = (skeletons.get("MMMMEd") or skeletons["MMMEd"]).pattern
+    # Babel does not widen the names of the weekday and the month, as browsers do.
+    pattern = re.sub(r"\bMMM\b", "MMMM", re.sub("E+", "EEEE", short))
+    return _with_time(dates.format_date(moment, pattern, current_locale()), moment)
+
+
+def _with_time(day: str, moment: datetime) -> str:
     time = dates.format_time(moment, "short", locale=current_locale())
     return f"{day}, {time} {_zone_abbreviation(moment)}".rstrip()
 

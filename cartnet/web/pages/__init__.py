@@ -15,6 +15,7 @@ Read in this order::
     catalogue.py         reads the catalogue, or recent results during an outage
     prices.py            the note on tax and shipping below a price
     unit_prices.py       the price per kilogram, litre or other unit
+    drops.py             the time from which a waiting product can be ordered
     placeholders.py      patterns for products without a picture
     templates.py         the Jinja2 environment
     option_filters.py    the filters by size or colour, and swatches

@@ -34,6 +34,7 @@ STYLE_SHEETS: Final = (
     "css/shop/filters.css",
     "css/shop/cards.css",
     "css/shop/item.css",
+    "css/shop/drops.css",
     "css/shop/reviews.css",
     "css/shop/cart.css",
     "css/shop/orders.css",

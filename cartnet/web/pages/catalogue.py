@@ -95,6 +95,7 @@ class DisplayItem(Product, frozen=True):
     variants: int = 1
     sale_period: SalePeriod | None = None  # Only the product feed reads it.
     shown_on: str = ""  # Today's date, which only a pre-order's card has.
+    timezone: str = ""  # The shop's, which only a waiting item's card has.
     is_shop_closed: bool = False  # If so, a card shows no stock and sells nothing.
     keep: str = ""  # The options that a list's filters have fixed; see variants.py.
     colours: dict[str, str] = msgspec.field(default_factory=dict)  # A card's dots.

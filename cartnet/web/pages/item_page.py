@@ -15,6 +15,7 @@ from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.search.calls import FIND_ITEMS, RESULTS_PER_PAGE_MAX
 from cartnet.shop.settings.option_aliases import resolve_aliases
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
+from cartnet.web.pages.drops import earliest_time
 from cartnet.web.pages.lists.listings import breadcrumbs
 from cartnet.web.pages.option_filters import Swatches
 from cartnet.web.pages.prices import delivery_time_note, list_price_note, price_note
@@ -96,6 +97,9 @@ async def item_page(visit: Visit, item_id: str) -> Page | str:
             "price_max": offered[-1].price,
             "stock": sum(each.stock for each in counted),
             "preorder_date": "" if visit.shop.closed else preorder_date,
+            "available_from": earliest_time(
+                choice.candidates if choice.is_complete else variants
+            ),
             "price_note": price_note(visit.shop, item, offered),
             "delivery_time": delivery_time_note(visit.shop, counted),
             "manufacturer": visit.shop.manufacturer_text(item.brand),

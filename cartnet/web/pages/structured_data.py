@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue import net_content
+from cartnet.web.pages.drops import iso_time
 from cartnet.web.pages.identifiers import public_gtin, to_id, to_sku
 from cartnet.web.pages.unit_prices import UNITS
 from cartnet.web.pages.urls import item_url, picture_url
@@ -155,7 +156,7 @@ def _offer(item: DisplayItem, shop: Settings, url: str) -> dict[str, Any]:
         text = format_amount(amount, shop.decimals)
         return _without_empty({"price": text, "priceCurrency": shop.currency})
 
-    is_available = item.stock and not shop.closed
+    is_available = item.stock and not shop.closed and not item.available_from
     offer = {
         "@type": "Offer",
         "url": url,
@@ -165,6 +166,8 @@ def _offer(item: DisplayItem, shop: Settings, url: str) -> dict[str, Any]:
     if is_available and item.preorder_date:
         offer["availability"] = f"{_SCHEMA}/PreOrder"
         offer["availabilityStarts"] = item.preorder_date
+    elif item.stock and item.available_from:
+        offer["availabilityStarts"] = iso_time(item.available_from)
     # Never a list: programs that read the pages expect one object. A struck price
     # takes that place, and gets no quantity, which belongs to the price to pay.
     details: dict[str, Any] = {}

@@ -19,6 +19,7 @@ from cartnet.base.translations import catalogue_for
 from cartnet.shop.addresses.countries import address_form, country_codes
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
 from cartnet.web.pages.catalogue import DisplayItem
+from cartnet.web.pages.drops import available_text, iso_time
 from cartnet.web.pages.menu import MenuEntry, one_row_breakpoint
 from cartnet.web.pages.option_filters import Swatches
 from cartnet.web.pages.placeholders import placeholder
@@ -118,11 +119,13 @@ class Templates:
         environment.globals["slots"] = files.theme.slots if files.theme else {}
         environment.filters |= {
             "address_form": _address_form,
+            "available_text": available_text,
             "contact_url": contact_url,
             "content_text": content_text,
             "date": lambda day: i18n.format_date(date.fromisoformat(day)),
             "expected_text": _expected_text,
             "integer": i18n.format_number,
+            "iso_time": iso_time,
             "item_url": item_url,
             "picture_url": picture_url,
             "placeholder": placeholder,
@@ -170,6 +173,7 @@ class Templates:
                 stock=stock,
                 group_stock=None,
                 shown_on=day,
+                timezone=shop.timezone if item.available_from else "",
                 is_shop_closed=shop.closed,
                 colours=swatches.colours_of(item),
                 variant_options=None,

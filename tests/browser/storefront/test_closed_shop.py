@@ -92,7 +92,6 @@ def test_an_open_page_follows_the_closing(browsers, shop, path):
     lamp = page.locator("#view [data-item=LAMP]")
     expect(lamp.locator("[data-stock]")).to_contain_text("in stock")
     change_settings(shop, {"closed": True})
-    page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
     expect(lamp.locator("[data-stock]")).to_have_text("Currently unavailable")
     expect(lamp.locator("[type=submit]")).to_be_disabled()
 
@@ -130,12 +129,10 @@ def test_a_trial_link_announces_no_hidden_badge(browsers, shop):
 
 
 def test_closing_during_a_checkout_keeps_the_address(browsers, shop):
-    browsers.allow_error("409")
     page = open_guest_checkout(browsers.page(), {"LAMP": 1})
     fill_address(page, BERLIN)
     expect(page.locator("#cartnet-announcement")).to_have_text(ANNOUNCEMENT)
     change_settings(shop, {"closed": True})
-    page.locator("#confirm").click()
     expect(page.get_by_text("You can order as soon as it opens.")).to_be_visible()
 
     change_settings(shop, {"closed": False, "announcement": None})

@@ -43,6 +43,7 @@ const BY_REASON = {
   text_not_listed: gettext("One of your choices is no longer available."),
   text_not_offered: gettext("Check the personal texts of your items."),
   shop_closed: gettext("The shop is closed and takes no orders at the moment."),
+  not_yet_available: gettext("Some items cannot be ordered yet."),
   staff_account: gettext("This account has staff rights. The shop's owner must remove them first."),
   common_password: gettext("This password is too common. Choose another one."),
   account_lost: gettext(

@@ -33,7 +33,7 @@ import { ScriptViews, viewName } from "./views.js";
 const socket = new Socket();
 const session = new Session();
 const settings = new ShopSettings(socket);
-const inventory = new Inventory(socket);
+const inventory = new Inventory(socket, settings);
 const cart = new Cart(socket, session, inventory);
 const checkout = new Checkout(session, cart, new LastArrival(settings));
 const cartMerge = new CartMerge({ session, cart, checkout });

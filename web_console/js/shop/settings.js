@@ -60,7 +60,7 @@ export class ShopSettings extends Store {
   /** Whether the settings are known, or the first request for them has failed. */
   loaded = false;
 
-  /** A number that changes whenever the settings do. */
+  /** A number that changes whenever different settings are loaded. */
   revision = 0;
 
   /** Whether the currency or the language has changed since this page was loaded. */
@@ -68,6 +68,7 @@ export class ShopSettings extends Store {
 
   #response = null; // The last response, as JSON.
   #isLoading = false;
+  #closedMeanwhile = undefined; // The `closed` that a watch has reported since the last request.
 
   constructor(socket) {
     super();
@@ -101,6 +102,17 @@ export class ShopSettings extends Store {
     return Boolean(this.closed) && this.trial === undefined;
   }
 
+  /**
+   * Take over a watch's news that the shop is open or closed. The `revision` stays, or every
+   * waiting visitor would fetch their page at the same moment.
+   */
+  setClosed(closed) {
+    this.#closedMeanwhile = closed;
+    if (this.#response === null || closed === this.closed) return;
+    this.closed = closed;
+    this.changed();
+  }
+
   /** Load the settings again, because the owner can change them at any time. */
   refresh() {
     if (!this.#isLoading) this.#load();
@@ -122,6 +134,7 @@ export class ShopSettings extends Store {
   async #load(known = null) {
     this.#isLoading = true;
     for (;;) {
+      this.#closedMeanwhile = undefined;
       try {
         // Known settings are awaited too, so that the page can subscribe before they apply.
         this.#apply(await (known ?? api("GET", "/shop")));
@@ -144,7 +157,7 @@ export class ShopSettings extends Store {
     const differs = ["currency", "decimals", "language"].some((key) => response[key] !== this[key]);
     if (this.#response !== null && differs) this.outdated = true;
     this.#response = JSON.stringify(response);
-    Object.assign(this, response);
+    Object.assign(this, response, { closed: this.#closedMeanwhile ?? response.closed });
     setAttribute(document.documentElement, "data-private-stock", response.public_stock === false);
     setAttribute(document.documentElement, "data-always-light", this.always_light);
     this.revision += 1;

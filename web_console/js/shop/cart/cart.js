@@ -98,6 +98,7 @@ export class Cart extends Store {
    * the server has said so. `previousPrice` is the price that the customer last accepted, or null
    * if it has not changed. `isReduced` says whether the item's page shows a reduction.
    * `text_field` is null if the item has none, and undefined while the item is unknown.
+   * `waitsUntil` is the time from which the item can be ordered, or 0 if it need not wait.
    */
   displayLines() {
     const lines = this.lines.map((line) => this.#displayLine(line));
@@ -145,6 +146,7 @@ export class Cart extends Store {
       failed: change?.failed ?? null,
       text_field: item && (item.text_field ?? null),
       isReduced: (item?.prior_price ?? item?.compare_at_price) > (line.price ?? Infinity),
+      waitsUntil: this.inventory.waitsUntil(item?.available_from),
       stock: forSale ? stock : 0,
       forSale,
       previousPrice:

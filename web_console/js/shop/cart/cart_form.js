@@ -25,6 +25,7 @@ export function cartForm(shop, form, id, name, quantity = null) {
   const error = form.querySelector(".item-error");
   const isSoldOut = () => form.closest("[data-sold-out]") !== null;
   const isShopClosed = () => isClosed(shop.settings, form.closest("[data-item]") ?? form);
+  const isWaiting = () => form.closest("[data-available-from]") !== null;
   const isBeingReplaced = () => form.closest(".item-view[aria-busy]") !== null;
   let shown = null; // The failed change or the warning that is on screen.
   let wasRefused = false; // Whether the operator has tried to add the item.
@@ -41,6 +42,7 @@ export function cartForm(shop, form, id, name, quantity = null) {
     const texts = text ? [{ text, quantity: count }] : null;
     if (isShopClosed())
       announceError(gettext("The shop is closed and takes no orders at the moment."));
+    else if (isWaiting()) announceError(gettext("This item cannot be ordered yet."));
     else if (count === null) quantity.input.focus();
     else if (field && !box) navigate(itemUrl(id));
     else if (session.isOperator) {
@@ -96,7 +98,8 @@ export function cartForm(shop, form, id, name, quantity = null) {
     updateTextBox();
     updateLabel();
     const change = cart.change(id);
-    const isDisabled = isSoldOut() || isShopClosed() || isBeingReplaced() || session.isOperator;
+    const isOffered = !isSoldOut() && !isShopClosed() && !isWaiting();
+    const isDisabled = !isOffered || isBeingReplaced() || session.isOperator;
     setAttribute(add, "aria-disabled", isDisabled && "true");
     setAttribute(add, "aria-busy", change?.running && "true");
     const problem =

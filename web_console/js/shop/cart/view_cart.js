@@ -25,6 +25,7 @@ import {
   unavailableState,
 } from "../components.js";
 import { cartErrorText } from "../error_texts.js";
+import { availableNote } from "../items/drops.js";
 import { lowStockText } from "../items/live_values.js";
 import { preorderNote, shipsTogetherNotice } from "../items/preorders.js";
 import { thumbnail } from "../picture.js";
@@ -356,6 +357,8 @@ export function checkoutReadiness(cart) {
     return [false, gettext("This total is too large for one order. Reduce the quantities.")];
   if (lines.some((line) => line.text_field?.choices && hasTextProblem(line)))
     return [false, gettext("Check the choices for your items.")];
+  if (lines.some((line) => line.waitsUntil))
+    return [false, gettext("Some items cannot be ordered yet.")];
   if (lines.some(hasTextProblem))
     return [false, gettext("Check the personal texts of your items.")];
   if (lines.some((line) => line.stock !== null && line.quantity > line.stock))
@@ -374,6 +377,7 @@ export function checkoutReadiness(cart) {
 export function lineNotes(shop, line, nextFocus, preorderOptions = {}) {
   const { cart } = shop;
   const notes = [
+    line.waitsUntil > 0 && availableNote(line.waitsUntil, shop.settings.timezone),
     line.preorder_date && preorderNote(line.preorder_date, preorderOptions),
     lineTexts(cart, line),
   ];

@@ -53,7 +53,9 @@ export function buyBar(page) {
     const { cartQuantity } = state;
     const message = ngettext("%(count)s in cart", "%(count)s in cart", cartQuantity);
     const inCart = interpolate(message, { count: formatInteger(cartQuantity) });
-    setChildren(offer, price, cartQuantity > 0 && h("p", { class: "small muted" }, inCart));
+    const time = $("article[data-available-from] .drop-time")?.cloneNode(true);
+    const held = cartQuantity > 0 && h("p", { class: "small muted" }, inCart);
+    setChildren(offer, price, time ?? held);
     setText(button, original.textContent);
     for (const name of ["aria-disabled", "aria-busy"])
       setAttribute(button, name, original.getAttribute(name));

@@ -7,6 +7,7 @@ import { h, setAttribute, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { interpolate, ngettext } from "../../lib/i18n.js";
 import { cartForm } from "../cart/cart_form.js";
+import { showDrop } from "../items/drops.js";
 import { findOffer, showLiveValues } from "../items/live_values.js";
 import { showPreorderDate } from "../items/preorders.js";
 import { image, pictureUrl } from "../picture.js";
@@ -79,6 +80,7 @@ export function productCard(shop, element) {
         if (newStock && (cartQuantity > 0 || element.matches(":focus-within")))
           announce(`${link.textContent}: ${newStock}.`);
       }
+      showDrop(shop, element, ids);
       buying?.update();
     },
   };

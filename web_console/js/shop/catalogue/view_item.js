@@ -11,6 +11,7 @@ import { toast } from "../../lib/toast.js";
 import { cartForm } from "../cart/cart_form.js";
 import { copyEntry, textBox } from "../cart/text_box.js";
 import { stepper } from "../components.js";
+import { showDrop } from "../items/drops.js";
 import { isClosed, showLiveValues } from "../items/live_values.js";
 import { showPreorderDate } from "../items/preorders.js";
 import { isPlainClick, replaceUrl } from "../router.js";
@@ -80,12 +81,13 @@ export function itemView(shop, page) {
     const chosen = id === null ? null : inventory.forSale([id]);
     const newStock = chosen && showLiveValues(article, chosen, settings);
     if (newStock) announce(`${article.dataset.name}: ${newStock}.`);
+    const ids = id === null ? itemIds(article) : [id];
+    showDrop(shop, article, ids);
     const closed = isClosed(settings, article);
     if (id === null) drawChoice(closed);
     buying?.update();
     const lines = cart.displayLines();
     for (const card of cards) card.update(lines);
-    const ids = id === null ? itemIds(article) : [id];
     const cartQuantity = ids.reduce((sum, each) => sum + cart.quantity(each), 0);
     $(".in-cart").hidden = cartQuantity === 0;
     setText(
@@ -113,16 +115,21 @@ export function itemView(shop, page) {
     if ("soldOut" in $("article").dataset) return;
     const badge = $("article [data-stock]");
     if (badge) badge.hidden = closed !== (badge.dataset.stock === "closed");
-    if ($("#choose")) setAttribute($("#choose"), "aria-disabled", closed && "true");
+    const isDisabled = closed || "availableFrom" in $("article").dataset;
+    if ($("#choose")) setAttribute($("#choose"), "aria-disabled", isDisabled && "true");
   }
 
   /** Return a text that changes whenever the server would render more than `draw` updates. */
   function signature() {
     const variants = inventory.forSale(itemIds($("article")));
     if (variants === null || !settings.loaded) return null;
-    const visibleStock = ({ stock }) =>
-      Math.min(stock, chosenId() === null ? LOW_STOCK_MAX + 1 : 1);
-    const items = variants.map((item) => ({ ...item, stock: visibleStock(item) }));
+    const isChosen = chosenId() !== null;
+    // The opening of a drop must not count, or the whole crowd would fetch the page at once.
+    const items = variants.map(({ available_from, prior_price, stock, ...rest }) => [
+      rest,
+      Math.min(stock, isChosen ? 1 : LOW_STOCK_MAX + 1),
+      isChosen || prior_price,
+    ]);
     return JSON.stringify([items, settings.revision]);
   }
 
@@ -186,7 +193,7 @@ export function itemView(shop, page) {
       toast(gettext("This option could not be loaded. Try again in a moment."));
       buying?.update();
     } else if (element.isConnected && !element.ariaBusy) {
-      const shown = ":is(#item-price, [data-stock], .preorder-date):not([hidden])";
+      const shown = ":is(time, #item-price, [data-stock], .preorder-date):not([hidden])";
       const facts = [...$("article").querySelectorAll(shown)].map((each) => each.textContent);
       announce(`${[$("article").dataset.name, ...facts].join(", ")}.`);
     }

@@ -171,7 +171,8 @@ export function checkoutView(shop) {
 
   function onRefusal(error) {
     settings.refresh();
-    if (error.details.field === "text") shop.inventory.reload(error.details.item);
+    const { field, reason, item } = error.details;
+    if (field === "text" || reason === "not_yet_available") shop.inventory.reload(item);
     quotes.expire();
     const control = form.showError(error);
     isErrorAtField = control !== null;

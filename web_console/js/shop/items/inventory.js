@@ -16,10 +16,13 @@ export class Inventory extends Store {
   #removed = new Set();
   #watches = new Map(); // `{ ids, stops }` by the name of the watcher. Watchers can share one.
   #groupPictures = new Map();
+  #tick = null;
 
-  constructor(socket) {
+  /** @param settings the shop's settings, which learn from the watches when it opens or closes */
+  constructor(socket, settings) {
     super();
     this.socket = socket;
+    this.settings = settings;
   }
 
   /** Return whether the server has said that an item is not for sale. */
@@ -31,6 +34,22 @@ export class Inventory extends Store {
   forSale(ids) {
     if (ids.length === 0 || !ids.every((id) => this.#isKnown(id))) return null;
     return ids.map((id) => this.items.get(id)).filter(Boolean);
+  }
+
+  /**
+   * Return an item's `available_from` while the item is waiting, and otherwise 0.
+   *
+   * The server ends the wait by clearing that field. Only if that news cannot arrive does the
+   * browser's clock decide. Until then the subscribers are called every second, to ask again.
+   */
+  waitsUntil(availableFrom = 0, isWatched = true) {
+    const getsNews = isWatched && ["connecting", "live"].includes(this.socket.state);
+    if (!availableFrom || (!getsNews && availableFrom * 1000 <= Date.now())) return 0;
+    this.#tick ??= sleep(1000 - (Date.now() % 1000)).then(() => {
+      this.#tick = null;
+      this.changed();
+    });
+    return availableFrom;
   }
 
   /** Keep the items with these ids up to date, in place of those that `watcher` named before. */
@@ -63,7 +82,10 @@ export class Inventory extends Store {
       this.socket.watch(
         "watch_items",
         () => ({ ids: part }),
-        ({ items = [], removed = [] }) => this.#apply(items, removed),
+        ({ items = [], removed = [], closed }) => {
+          if (closed !== undefined) this.settings.setClosed(closed);
+          this.#apply(items, removed);
+        },
       ),
     );
     return { ids, stops };

@@ -1,0 +1,212 @@
+"""Waiting pages open by themselves, and without any request."""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+from collections.abc import Iterator
+from datetime import UTC, datetime
+
+import pytest
+from playwright.sync_api import Browser, Page, expect
+
+from tests.browser.browsers import (
+    UNREPLICATED,
+    Browsers,
+    ShopHelper,
+    expect_to_fit,
+    open_browsers,
+    violations,
+)
+from tests.browser.shops import (
+    BERLIN,
+    GERMANY,
+    change_settings,
+    fill_address,
+    open_guest_checkout,
+    set_up,
+    shown_order,
+)
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
+
+FRIDAY = int(datetime(2100, 3, 5, 17, tzinfo=UTC).timestamp())
+FRIDAY_TEXT = "Available Friday, March 5, 6:00 PM CET"
+BUTTON = "#view :is(#buy [type=submit], #choose, .item[data-item=VASE] [type=submit])"
+PATHS = ("/items/VASE", "/items/CAP-S?choose", "/search?q=vase")
+
+WITHOUT_MINUTELY_TIMERS = """{
+  const original = setInterval;
+  window.setInterval = (run, ms) => ms < 60_000 && original(run, ms);
+}"""
+# A page delays its refresh by a random time. Without that, it is due at once.
+WITHOUT_SPREAD = "Math.random = () => 0"
+
+
+@pytest.fixture(scope="module")
+def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
+    folder = shop_folders.mktemp("drops") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        cluster.wait_until_upgraded()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            set_up(shop, {**GERMANY, "timezone": "Europe/Berlin"})
+            shop.put_item("VASE", "Vase", 9000, 30)
+            for size in "SM":
+                shop.put_item(f"CAP-{size}", "Cap", group="Cap", options={"Size": size})
+            yield shop
+
+
+@pytest.fixture
+def shop(own_shop: ShopHelper) -> ShopHelper:
+    change_settings(own_shop, {"closed": False})
+    schedule(own_shop, FRIDAY)
+    return own_shop
+
+
+@pytest.fixture
+def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+def schedule(shop: ShopHelper, moment: int) -> None:
+    for item in ("VASE", "CAP-S", "CAP-M"):
+        shop.operator.call("change_item", {"item": item, "available_from": moment})
+
+
+class Visitor:
+    """A page that records its requests and calls, once its items are live."""
+
+    def __init__(self, browsers: Browsers, path: str) -> None:
+        self.page = page = browsers.page(width=390)
+        self.requests: list[str] = []
+        frames: list[str] = []
+
+        def on_call(payload: str) -> None:
+            if (call := json.loads(payload)["call"]) != "ping":
+                self.requests.append(call)
+
+        def on_socket(socket) -> None:
+            socket.on("framesent", on_call)
+            socket.on("framereceived", lambda payload: frames.append(payload))
+
+        def is_live() -> bool:
+            self.settle()
+            return any('"items"' in each for each in frames)
+
+        page.add_init_script(WITHOUT_MINUTELY_TIMERS)
+        page.add_init_script(WITHOUT_SPREAD)
+        page.on("websocket", on_socket)
+        page.on("request", lambda request: self.requests.append(request.url))
+        page.goto(path, wait_until="networkidle")
+        eventually(is_live, "the watch has begun")
+        self.settle()
+        self.requests.clear()
+
+    def settle(self) -> None:
+        """Let the page draw, and start any request that the drawing has caused."""
+        for wait in ("requestAnimationFrame", "setTimeout") * 2:
+            self.page.evaluate(f"new Promise((resolve) => {wait}(resolve))")
+
+
+def expect_to_open_silently(visitors: list[Visitor]) -> None:
+    for visitor in visitors:
+        expect(visitor.page.locator(BUTTON)).to_be_enabled()
+        visitor.settle()
+        assert visitor.requests == [], visitor.page.url
+
+
+def test_drop_opens_without_a_request(browsers: Browsers, shop: ShopHelper) -> None:
+    visitors = [Visitor(browsers, path) for path in PATHS]
+    for page in (each.page for each in visitors):
+        expect(page.locator("#view time")).to_have_text(FRIDAY_TEXT)
+        expect(page.locator(BUTTON)).to_be_disabled()
+        expect(page.locator("#view [data-stock]")).to_be_hidden()
+        expect_to_fit(page)
+        assert violations(page) == []
+    page = visitors[0].page
+    expect(page.get_by_role("timer")).to_have_text(re.compile(r"days.*hr.*min.*sec"))
+
+    schedule(shop, FRIDAY + 86_400)
+    for visitor in visitors:
+        saturday = "Available Saturday, March 6, 6:00 PM CET"
+        expect(visitor.page.locator("#view .drop time")).to_have_text(saturday)
+    position = page.locator(BUTTON).bounding_box()
+
+    moment = int(time.time()) + 2
+    schedule(shop, moment)
+    expect_to_open_silently(visitors)
+    assert time.time() >= moment
+    expect(page.locator(".drop")).to_have_text("Available now")
+    expect(page.locator("article [data-stock]")).to_be_visible()
+    assert page.locator(BUTTON).bounding_box() == position
+
+    # The recording does see a change that needs the server's page.
+    shop.operator.call("change_item", {"item": "VASE", "brand": "Kiln"})
+    expect(page.locator(".item-brand")).to_have_text("Kiln")
+    assert visitors[0].requests == [page.url]
+
+
+def test_shop_opens_without_a_request(browsers: Browsers, shop: ShopHelper) -> None:
+    schedule(shop, 0)
+    change_settings(shop, {"closed": True})
+    visitors = [Visitor(browsers, path) for path in PATHS]
+    for visitor in visitors:
+        expect(visitor.page.locator(BUTTON)).to_be_disabled()
+
+    change_settings(shop, {"closed": False})
+
+    expect_to_open_silently(visitors)
+    expect(visitors[0].page.locator("#cartnet-announcement")).to_be_hidden()
+
+
+def test_cart_waits_and_then_checks_out(browsers: Browsers, shop: ShopHelper) -> None:
+    schedule(shop, 0)
+    page = open_guest_checkout(browsers.page(), {"VASE": 1})
+    fill_address(page, BERLIN)
+    schedule(shop, FRIDAY)
+    expect(page.locator(".review time")).to_have_text(FRIDAY_TEXT)
+    expect(page.locator(".review")).to_contain_text("cannot be ordered yet")
+    for button in ("#to-checkout", "#confirm"):
+        expect(page.locator(button)).to_be_disabled()
+
+    schedule(shop, 0)
+
+    page.locator("#confirm").click()
+    assert shown_order(page, shop)["status"] == "unpaid"
+
+
+def set_clock(page: Page, seconds: int) -> None:
+    page.evaluate(f"Date.now = () => {seconds * 1000}")
+
+
+def test_live_page_ignores_a_fast_clock(browsers: Browsers) -> None:
+    page = Visitor(browsers, "/items/VASE").page
+    set_clock(page, FRIDAY + 60)
+
+    expect(page.get_by_role("timer")).to_have_text(re.compile(r"^(00\D+){4}$"))
+    expect(page.locator(BUTTON)).to_be_disabled()
+
+
+def test_page_without_a_socket_trusts_its_clock(browsers: Browsers) -> None:
+    browsers.allow_error("409")
+    page = browsers.page()
+    page.add_init_script("window.WebSocket = undefined")
+    page.goto("/items/VASE")
+    set_clock(page, FRIDAY - 1)
+    expect(page.get_by_role("timer")).to_have_text(re.compile(r"^(00\D+){3}01"))
+    expect(page.locator(BUTTON)).to_be_disabled()
+
+    set_clock(page, FRIDAY)
+
+    page.locator(BUTTON).click()
+    expect(page.locator(".added-item")).to_be_visible()
+    page.evaluate("location.hash = '#/checkout'")
+    page.get_by_label("Email address").fill("robin@example.org")
+    fill_address(page, BERLIN)
+    page.locator("#confirm").click()
+    expect(page.locator("#refused")).to_contain_text("cannot be ordered yet")
