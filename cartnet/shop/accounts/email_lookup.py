@@ -1,4 +1,4 @@
-"""Finds the accounts that get a password reset link for an email address."""
+"""Finds the accounts that have an email address, or are named so."""
 
 from __future__ import annotations
 
@@ -25,10 +25,17 @@ _CANDIDATES_MAX: Final = 200
 def find(
     tables: Tables, email: str, has_bought: Callable[[Tables, str], bool]
 ) -> list[str]:
-    """Return the usernames of the accounts that have an address, or are named so.
+    """Return the usernames that get a password reset link for an address.
 
     Buyers come first, because anyone can register many accounts with their address.
     """
+    usernames = [account.username for account in find_accounts(tables, email)]
+    usernames.sort(key=lambda username: not has_bought(tables, username))
+    return usernames[:RESET_ACCOUNTS_MAX]
+
+
+def find_accounts(tables: Tables, email: str) -> list[AccountRow]:
+    """Return the account that is named like an address, and the oldest that have it."""
     # The databases' LOWER changes only ASCII letters.
     spellings = email.encode().lower().decode(), email.lower()
     accounts = tables.select(
@@ -43,6 +50,4 @@ def find(
         named = tables.get(AccountRow, canonical_username(email))
         if named is not None and named not in accounts:
             accounts = [named, *accounts]
-    usernames = [account.username for account in accounts]
-    usernames.sort(key=lambda username: not has_bought(tables, username))
-    return usernames[:RESET_ACCOUNTS_MAX]
+    return accounts

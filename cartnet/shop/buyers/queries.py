@@ -19,6 +19,7 @@ import msgspec
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import padded
+from cartnet.shop.accounts import email_lookup
 from cartnet.shop.addresses.mail_addresses import is_address
 from cartnet.shop.buyers.details import Source, most_trusted, of_contact
 from cartnet.shop.orders import contacts
@@ -216,7 +217,13 @@ def list_orders(tables: Tables, args: calls.BuyerOrdersArgs) -> BuyerOrders:
 
 
 def match_accounts(tables: Tables, args: calls.MatchAccountsArgs) -> FoundAccounts:
-    """Search the next few accounts for a part of a username or an email address."""
+    """Search the next few accounts for a part of a username or an email address.
+
+    A whole address is looked up in an index instead, and matches only itself.
+    """
+    if _is_whole_address(address := args.text.strip()):
+        rows = email_lookup.find_accounts(tables, address)[:OTHER_MATCHES_MAX]
+        return FoundAccounts([_to_found(r.username, r.email) for r in rows], None)
     # The parentheses and ORDER BY 1 keep PostgreSQL's collation, and thus its index.
     following = "SELECT username, email FROM accounts WHERE (username) > ? ORDER BY 1"
     cursor, text = tables.cursor, contacts.fold_email(args.text.strip())
@@ -229,12 +236,17 @@ def match_accounts(tables: Tables, args: calls.MatchAccountsArgs) -> FoundAccoun
         " username LIMIT ?",
         (args.after, _ACCOUNTS_PER_READ, pattern, pattern, text, OTHER_MATCHES_MAX),
     )
-    found = [
-        FoundAccount(user, email or (user if is_address(user) else None))
-        for user, email in cursor.fetchall()
-    ]
+    found = [_to_found(user, email) for user, email in cursor.fetchall()]
     cursor.execute(
         f"{following} LIMIT 1 OFFSET ?", (args.after, _ACCOUNTS_PER_READ - 1)
     )
     last = cursor.fetchall()
     return FoundAccounts(found, last[0][0] if last else None)
+
+
+def _is_whole_address(text: str) -> bool:
+    return is_address(text) and "." in text.rpartition("@")[2]
+
+
+def _to_found(user: str, email: str | None) -> FoundAccount:
+    return FoundAccount(user, email or (user if is_address(user) else None))

@@ -110,8 +110,7 @@ class _Shard:
     async def find_accounts(self, text: str) -> list[FoundAccount]:
         found: list[FoundAccount] = []
         after: str | None = ""
-        # The account with this very address may follow any number of partial matches.
-        while after is not None and ("@" in text or len(found) < OTHER_MATCHES_MAX):
+        while after is not None and len(found) < OTHER_MATCHES_MAX:
             part = await self.send(calls.MATCH_ACCOUNTS(text, after))
             found, after = found + part.accounts, part.next
         return found

@@ -74,6 +74,17 @@ def find_relatives(tables: Tables, order: OrderRow) -> list[OrderRow]:
     return [row for row in (first, *own) if row.log_index != order.log_index]
 
 
+def find_exchanges(tables: Tables, orders: Iterable[OrderRow]) -> list[OrderRow]:
+    """Return the free orders of some orders' exchanges, and of theirs in turn."""
+    found: list[OrderRow] = []
+    originals = deque(orders)
+    while originals:
+        free = [*filter(is_exchange, find_copies(tables, originals.popleft()))]
+        found += free
+        originals += free
+    return found
+
+
 def with_addition(tables: Tables, first: OrderRow, index: int) -> OrderRow:
     """Return an order's row with one more addition, and without the rejected ones.
 
@@ -126,7 +137,7 @@ def _describe(copy: OrderRow) -> ListedCopy:
         copy.shown_status,
         entry.replaces,
         entry.returned,
-        ships_with=added_to(copy) == copy.copied_from,
+        ships_with=entry.ships_with,
         restock_returned=entry.restock_returned,
     )
 

@@ -517,6 +517,8 @@ def test_the_replacement_of_an_unpaid_order_adopts_its_addition(visit, shop):
         f"order {successor['number']}"
     )
     expect(page.get_by_text("Copy of")).to_have_count(0)
+    related = visit(order).get_by_role("list", name="Related orders")
+    expect(related).to_contain_text(f"Items were added in order {addition['number']}")
 
 
 def test_the_customers_page_shows_the_additions(browsers, shop, smtp):

@@ -170,6 +170,10 @@ def test_a_withdrawal_replaces_the_request_to_pay(browsers, shop):
     assert violations(page) == []
     expect_to_fit(page)
 
+    page.goto("/#/orders")
+    expect(page.locator(".order-row .badge")).to_have_text("Withdrawn")
+    page.locator(".order-row").click()
+
     resolution = {"withdrawal": receipt["id"], "internal_note": "Keeps it after all"}
     shop.operator.call("resolve_withdrawal", resolution)
     page.reload()

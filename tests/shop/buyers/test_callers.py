@@ -75,6 +75,9 @@ def test_accounts_are_found_even_if_they_have_ordered(shop, monkeypatch, per_rea
     monkeypatch.setattr(queries, "OTHER_MATCHES_MAX", 1)
     shop.ask("create_account", username="al", password="p" * 12, email="ak@example.com")
     assert list(accounts("k@example.com")) == ["kim"]
+    # A whole address is looked up in the index, and a part of one is searched for.
+    assert accounts("ed@example.com") == {}
+    assert list(accounts("ed@example")) == list(accounts("Zed@example.com")) != []
 
 
 def test_one_order_is_exported_and_erased(shop):

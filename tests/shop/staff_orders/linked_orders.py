@@ -145,6 +145,26 @@ class Following:
         ]
         assert len(shop.staff("find_orders", text="ringstr")["orders"]) == 3
 
+    def test_correction_reaches_the_exchanges_of_the_family(self, shop, family):
+        def exchange(order, **changes):
+            mark(shop, order)
+            units = {"order": order["id"], "returned": [MUG], "lines": [MUG]}
+            quote = shop.staff("quote_exchange", **units)
+            return enter(shop, quote["arguments"], **changes)
+
+        free = exchange(family[1])
+        again = exchange(free)
+        gift = exchange(family[0], contact={"email": "bob@example.com"})
+        old_link = link(shop, again)
+
+        with interrupted_after(0):
+            error_of(correct, shop, family[0], contact={"email": "typo@example.com"})
+        correct(shop, family[0], contact={"email": NEW})
+
+        emails = read_all(shop, [free, again, gift], "contact", "email")
+        assert emails == [NEW, NEW, "bob@example.com"]
+        assert code_of(shop.ask, "view_order", **old_link) == "not_found"
+
     def test_only_equal_fields_follow(self, shop):
         first = shop.buy()
         gift = add_to(shop, first, address=ADDRESS | {"name": "Grace Hopper"})

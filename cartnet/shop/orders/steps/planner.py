@@ -1,4 +1,4 @@
-"""Stores the steps by which an order and its additions follow each other's changes.
+"""Stores the steps by which additions and exchanges follow an order's changes.
 
 These functions only read the other orders, which PostgreSQL has not locked. Each step
 therefore checks its conditions again when it is applied.
@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.shop.orders import contacts
-from cartnet.shop.orders.copies import find_listed, find_relatives
+from cartnet.shop.orders.copies import find_exchanges, find_listed, find_relatives
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.steps.tables import CopyContact, ReplaceTracking
 
@@ -35,25 +35,31 @@ _FIELD_GROUPS: Final = (
 
 
 def check_settled(tables: Tables, order: OrderRow) -> CommandRejected | None:
-    """Return ``unavailable`` while an order or its relatives follow an earlier change.
+    """Return ``unavailable`` while an order or its followers take an earlier change.
 
     Their values are outdated until then, so a new change cannot be compared with them.
     """
     # A successor lists the additions that it adopts before they are its relatives.
-    linked = order, *find_relatives(tables, order), *find_listed(tables, order)
+    linked = order, *_find_followers(tables, order), *find_listed(tables, order)
     return steps.check_idle(tables, *linked)
+
+
+def _find_followers(tables: Tables, order: OrderRow) -> list[OrderRow]:
+    """Return the orders that a correction can reach: relatives, and all exchanges."""
+    relatives = find_relatives(tables, order)
+    return [*relatives, *find_exchanges(tables, [order, *relatives])]
 
 
 def pass_on_correction(
     tables: Tables, index: int, before: OrderRow, after: OrderRow, by: str | None
 ) -> None:
-    """Make each relative copy the corrected fields in which it had the same value."""
-    relatives = find_relatives(tables, before)
-    if not relatives or not steps.can_store(tables):
+    """Make each follower copy the corrected fields in which it had the same value."""
+    followers = _find_followers(tables, before)
+    if not followers or not steps.can_store(tables):
         return
     old, new = map(contacts.decode_stored, (before.contact, after.contact))
     changed = [g for g in _FIELD_GROUPS if _values(old, g) != _values(new, g)]
-    for target in relatives:
+    for target in followers:
         own = contacts.decode_stored(target.contact)
         equal = [name for g in changed if _agree(own, old, g) for name in g]
         if fields := select_copyable(target, equal):

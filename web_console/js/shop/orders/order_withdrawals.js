@@ -1,5 +1,5 @@
 // @ts-check
-// The customer's statements of withdrawal on the page of their order.
+// The customer's statements of withdrawal on the pages of their orders.
 
 import { h } from "../../lib/dom.js";
 import { formatDateTime } from "../../lib/format.js";
@@ -8,7 +8,13 @@ import { Store } from "../../lib/store.js";
 import { listOwnWithdrawals } from "../own_withdrawals.js";
 import { accessKey } from "./order_api.js";
 
-/** The withdrawals of the order that is shown. */
+/** Return whether an order asks for a payment that an open withdrawal makes needless. */
+export function asksForPayment(/** @type {Api.Order} */ order) {
+  const isUnderWay = order.clearing && !order.payment_action;
+  return order.status === "unpaid" && !isUnderWay;
+}
+
+/** The withdrawals of an order that is shown. */
 export class OrderWithdrawals extends Store {
   /** @type {{ order: string, found: Api.OrderWithdrawal[], isComplete: boolean } | null} */
   #request = null;
@@ -19,13 +25,13 @@ export class OrderWithdrawals extends Store {
   }
 
   /** Request them once for each visit, because that asks every shard, and the page polls. */
-  async load(/** @type {string} */ order) {
+  async load(/** @type {string} */ order, key = accessKey()) {
     if (this.#request?.order !== order) this.#request = { order, found: [], isComplete: false };
     const request = this.#request;
     if (request.isComplete) return;
     request.isComplete = true;
     try {
-      const response = await listOwnWithdrawals(order, accessKey());
+      const response = await listOwnWithdrawals(order, key);
       request.found = response.withdrawals;
       request.isComplete = !response.missing_shards;
     } catch {

@@ -34,7 +34,7 @@ import {
 } from "./order_panels.js";
 import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
-import { OrderWithdrawals } from "./order_withdrawals.js";
+import { asksForPayment, OrderWithdrawals } from "./order_withdrawals.js";
 import { productReviewsCard } from "./product_reviews.js";
 import { receipt } from "./receipt.js";
 import { withdrawalLink } from "./withdrawal_link.js";
@@ -183,8 +183,7 @@ export function orderView(shop) {
 
   /** Return whether the order would ask for its payment, but for an open withdrawal. */
   function isWithdrawn() {
-    const isUnderWay = order.clearing && !order.payment_action;
-    return order.status === "unpaid" && !isUnderWay && withdrawals.isOpen;
+    return asksForPayment(order) && withdrawals.isOpen;
   }
 
   /** Create the panel above the receipt, if the order's status needs one. */

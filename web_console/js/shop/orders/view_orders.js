@@ -10,6 +10,7 @@ import { errorText } from "../error_texts.js";
 import { urlFor } from "../router.js";
 import { orderTitle, statusBadge } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
+import { asksForPayment, OrderWithdrawals } from "./order_withdrawals.js";
 
 const PAGE_SIZE = 20;
 const INCOMPLETE_MS = 10_000;
@@ -20,6 +21,7 @@ export function ordersView(shop) {
   let next = null;
   let isIncomplete = false;
   let older = []; // Orders loaded with "Show older orders".
+  const withdrawals = new Map(); // By the id of an unpaid order.
 
   async function load(stale) {
     const page = await api("GET", `/orders?limit=${PAGE_SIZE}${stale ? "&stale=true" : ""}`);
@@ -31,7 +33,24 @@ export function ordersView(shop) {
     }
     orders = [...page.orders, ...older];
     isIncomplete = Boolean(page.missing_shards);
+    loadWithdrawals();
     return [orders, isIncomplete];
+  }
+
+  function loadWithdrawals() {
+    for (const { id, access_key: key } of orders.filter(asksForPayment)) {
+      if (!withdrawals.has(id)) {
+        withdrawals.set(id, new OrderWithdrawals());
+        withdrawals.get(id).subscribe(view.redraw);
+      }
+      withdrawals.get(id).load(id, key);
+    }
+  }
+
+  function badge(order) {
+    if (asksForPayment(order) && withdrawals.get(order.id)?.isOpen)
+      return h("span", { class: "badge" }, pgettext("order status", "Withdrawn"));
+    return statusBadge(order);
   }
 
   async function loadMore(button) {
@@ -46,6 +65,7 @@ export function ordersView(shop) {
       orders = [...orders, ...page.orders];
       next = page.next;
       isIncomplete ||= Boolean(page.missing_shards);
+      loadWithdrawals();
       draw();
       body.querySelectorAll(".order-row")[first]?.focus();
     } catch (error) {
@@ -79,7 +99,11 @@ export function ordersView(shop) {
           { class: "notice warn", role: "status" },
           gettext("Some of your orders cannot be shown at the moment."),
         ),
-      h("ul", { class: "orders", role: "list" }, orders.map(orderRow)),
+      h(
+        "ul",
+        { class: "orders", role: "list" },
+        orders.map((order) => orderRow(order, badge(order))),
+      ),
       next !== null &&
         h(
           "div",
@@ -112,12 +136,13 @@ export function ordersView(shop) {
     title: gettext("Orders"),
     enter() {
       older = [];
+      withdrawals.clear();
       return view.enter();
     },
   };
 }
 
-function orderRow(order) {
+function orderRow(order, badge) {
   const itemSummary = order.lines
     .map((line) => `${formatInteger(line.quantity)} × ${isolateText(line.name ?? line.item)}`)
     .join(", ");
@@ -143,7 +168,7 @@ function orderRow(order) {
           ? [orderTitle(order), " ", h("span", { class: "small muted order-date" }, date)]
           : date,
       ),
-      statusBadge(order),
+      badge,
       h("span", { class: "order-words muted small truncate" }, itemSummary),
       h("strong", { class: "num order-sum" }, formatMoney(order.total, order)),
     ),

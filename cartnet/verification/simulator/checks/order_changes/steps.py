@@ -88,7 +88,8 @@ class FollowingModel:
         """Store the steps that follow from a command, once it has been applied."""
         name, by = command["order"], command.get("by", "")
         after = Snapshot.of(self._orders.known[name])
-        for target in self._relatives(name):
+        find = self._followers if kind == "correct_order" else self._relatives
+        for target in find(name):
             other = self._orders.known[target]
             if kind == "correct_order":
                 fields = _fields_to_copy(before.contact, after.contact, other)
@@ -173,8 +174,18 @@ class FollowingModel:
         first = self._orders.known[name].ships_with or name
         return [each for each in (first, *self._additions(first)) if each != name]
 
+    def _followers(self, name: str) -> list[str]:
+        found = [name, *self._relatives(name)]
+        for original in found:  # The list grows meanwhile.
+            found += [
+                each
+                for each, order in self._orders.known.items()
+                if order.follows == original and "returned" in order.entry
+            ]
+        return found[1:]
+
     def _is_unsettled(self, name: str) -> bool:
-        names = name, *self._relatives(name), *self._existing(name)
+        names = name, *self._followers(name), *self._existing(name)
         return any(each in self.steps for each in names)
 
     def _purchase(self, name: str) -> list[str]:
