@@ -193,6 +193,25 @@ def test_live_updates_keep_focus_and_input(
     expect(item(page, live_item).get_by_role("button")).to_be_disabled()
 
 
+def test_hidden_product_keeps_its_name_in_the_cart(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    vase = shop.put_item(shop.unique_name("VASE"), "Blue vase")
+    user = shop.create_account()
+    with shop.customer(user) as customer:
+        customer.call("add_to_cart", {"item": vase, "quantity": 1})
+    page = browsers.page()
+    log_in(page, user)
+    page.goto("/#/cart")
+    expect(line(page, vase)).to_contain_text("Blue vase")
+
+    shop.operator.call("change_item", {"item": vase, "hidden": True})
+    page.reload()
+
+    expect(line(page, vase)).to_contain_text("No longer sold")
+    expect(line(page, vase)).to_contain_text("Blue vase")
+
+
 def test_removing_a_line_can_be_undone(browsers: Browsers, shop: ShopHelper) -> None:
     """Removing a line moves the focus to the next one, and Undo restores it."""
     user = shop.create_account()

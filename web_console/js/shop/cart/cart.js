@@ -50,6 +50,7 @@ export class Cart extends Store {
   #owner = null; // The user whose lines are shown, even after the session expires.
   #stop = () => {};
   #acceptedPrices = {};
+  #names = new Map(); // The server gives no name for an item that is hidden or removed.
 
   constructor(socket, session, inventory) {
     super();
@@ -140,7 +141,7 @@ export class Cart extends Store {
     const acceptedPrice = this.#acceptedPrices[line.item];
     return {
       ...line,
-      name: line.name ?? item?.name ?? null,
+      name: line.name ?? item?.name ?? this.#names.get(line.item) ?? null,
       quantity,
       busy: change?.running ?? false,
       failed: change?.failed ?? null,
@@ -284,6 +285,7 @@ export class Cart extends Store {
     this.loaded = true;
     this.error = null;
     this.#recordPrices();
+    this.#recordNames();
     this.changed();
   }
 
@@ -414,6 +416,7 @@ export class Cart extends Store {
   #watch(user) {
     this.#owner = user;
     this.#acceptedPrices = readStored(`seen.${user}`, {});
+    this.#names = new Map(readStored(`names.${user}`, []));
     this.#stop = this.socket.watch(
       "watch_cart",
       () => ({}),
@@ -438,6 +441,7 @@ export class Cart extends Store {
     this.version = -1;
     this.#changes.clear();
     this.#acceptedPrices = {};
+    this.#names = new Map();
   }
 
   #onError(error) {
@@ -446,7 +450,13 @@ export class Cart extends Store {
     this.changed();
   }
 
-  // --- Accepted prices ---------------------------------------------------------------------------
+  // --- What the browser remembers ----------------------------------------------------------------
+
+  #recordNames() {
+    const names = this.lines.map(({ item, name }) => [item, name ?? this.#names.get(item)]);
+    this.#names = new Map(names);
+    if (this.#user) writeStored(`names.${this.#user}`, names.length > 0 ? names : undefined);
+  }
 
   #recordPrices() {
     const prices = {};
