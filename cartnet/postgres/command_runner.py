@@ -197,7 +197,9 @@ class CommandRunner:
         allocation.cache_no_decisions(stock, shard_id)
         command = messages.allocate_command(shard_id, begun, 0, self._terms)
         decision = inventory.apply(
-            allocation.with_lookups(stock, command, begun.postcode, begun.email)
+            allocation.with_lookups(
+                stock, command, begun.postcode, begun.email, begun.text_hashes
+            )
         )
         if isinstance(decision, CommandRejected):
             decision.raise_()

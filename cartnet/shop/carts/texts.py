@@ -129,6 +129,21 @@ def longest_length(texts: Iterable[LineText]) -> int:
     return max([len(each.text) for each in texts], default=0)
 
 
+def are_listed(texts: Iterable[LineText], choices: Sequence[str]) -> bool:
+    return all(each.text in choices for each in texts)
+
+
+def can_carry_over(texts: Texts, limits: TextLimits, *, is_choice: bool) -> bool:
+    """Return whether another item's texts suit a text field.
+
+    :param is_choice: Whether they were chosen from a list. A free text field does not
+        take those, or a grind would be engraved.
+    """
+    if limits.choices:
+        return are_listed(texts, limits.choices)
+    return not is_choice and longest_length(texts) <= limits.max_length
+
+
 def hash_texts(texts: Sequence[object]) -> str:
     """Hash arguments that contain texts, to keep the texts out of idempotency keys."""
     return sha256(msgspec.json.encode(texts)).hexdigest()

@@ -8,6 +8,7 @@ Read in this order::
     results.py        the results that start a saga, and those of a batch
     units.py          counts the units of an allocation after its swaps
     allocation.py     allocates stock in the inventory's state machine
+    text_checks.py    checks personal texts and choices, without logging them
     closing.py        lets only staff and trial orders through in a closed shop
     restocks.py       puts allocated units back into stock
     exchange_restocks.py  restocks an exchange's returned units only once

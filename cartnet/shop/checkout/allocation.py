@@ -14,11 +14,10 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.carts.texts import TextLimits, find_problem
 from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.fields import line_name
-from cartnet.shop.checkout import closing
+from cartnet.shop.checkout import closing, text_checks
 from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
@@ -51,13 +50,11 @@ from cartnet.shop.settings import rules as settings
 from cartnet.shop.tax_table import lookup as tax_table
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.checkout.commands import (
-        AllocateBatch,
-        AllocateStock,
-        RequestedLine,
-    )
+    from cartnet.shop.checkout.commands import AllocateBatch, AllocateStock
     from cartnet.shop.pricing.results import Choice
 
 OTHER_ORDER: Final = CommandRejected(
@@ -77,12 +74,20 @@ _REJECTION: msgspec.json.Decoder[Refusal] = msgspec.json.Decoder(Refusal)
 
 
 def with_lookups(
-    tables: Tables, command: AllocateStock, postcode: str | None, email: str | None
+    tables: Tables,
+    command: AllocateStock,
+    postcode: str | None,
+    email: str | None,
+    text_hashes: Sequence[str] | None = None,
 ) -> AllocateStock:
-    """Add the postcode's tax rates and the email address's digest to a command.
+    """Add the lookups for a postcode, an email address and some texts to a command.
 
     No state machine may call this, because Unicode differs between Python versions.
     """
+    if text_hashes and (
+        checks := text_checks.look_up(tables, command.lines, text_hashes)
+    ):
+        command = replace(command, choice_checks=checks)
     choice = command.choice or NO_CHOICE
     if (salt := once.salt_of(tables, choice.discount_code)) is not None:
         use = once.describe_use(salt, email and fold_email(email))
@@ -147,7 +152,7 @@ def decide(
         if returning:
             catalogue.restock(tables, index, returning.items())
         low_stock.queue_notices(tables, index, sold, returning)
-    else:
+    elif not isinstance(decision, CommandRejected):
         encoded = _ENCODER.encode(decision).decode()
         rejected = RejectedAllocationRow(command.group_id, command.index, encoded)
         tables.note(command.index, rejected, _rejections(tables, command.group_id))
@@ -246,7 +251,14 @@ def _stored_decision(
     if allocation is not None:
         lines = tuple(
             [
-                AllocatedLine(ln.item, ln.name, ln.quantity, ln.price, ln.preorder_date)
+                AllocatedLine(
+                    ln.item,
+                    ln.name,
+                    ln.quantity,
+                    ln.price,
+                    ln.preorder_date,
+                    ln.choice_label,
+                )
                 for ln in allocation.lines
             ]
         )
@@ -263,7 +275,9 @@ def _stored_decision(
     return None if rejected is None else _REJECTION.decode(rejected.decision)
 
 
-def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | Refusal:
+def _evaluate(
+    tables: Tables, now: int, command: AllocateStock
+) -> Allocated | Refusal | CommandRejected:
     """Work out a new order's allocation or refusal, without changing anything.
 
     A closed shop refuses first, then an item that is not available yet, and then stock
@@ -292,8 +306,9 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
             found.append((item, line.quantity))
     if shortages:
         return OutOfStock(tuple(shortages))
-    if not is_staff and (declined := _check_texts(command.lines, items)):
-        return declined
+    labels = text_checks.check(command, items, is_staff=is_staff)
+    if not isinstance(labels, dict):
+        return labels
     found = order_prices.at_order_prices(tables, now, found, choice)
     lines = tuple(
         [
@@ -303,6 +318,7 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
                 quantity,
                 item.price,
                 None if is_handed_over else item.preorder_date,
+                labels.get(item.item),
             )
             for item, quantity in found
         ]
@@ -359,21 +375,6 @@ def _is_trial(tables: Tables, now: int, choice: Choice) -> bool:
     return old_rules.TRIAL_ORDERS.is_available(group.writers_version(tables))
 
 
-def _check_texts(
-    lines: tuple[RequestedLine, ...], items: dict[str, ItemRow]
-) -> Declined | None:
-    """Decline the first line whose personal texts do not suit its item."""
-    for line in lines:
-        if (field := items[line.item].text_field) or line.text_length:
-            limits = msgspec.json.decode(field, type=TextLimits) if field else None
-            is_missing = line.text_units < line.quantity
-            if problem := find_problem(
-                limits, line.text_length, is_missing=is_missing, is_listed=False
-            ):
-                return Declined(problem, item=line.item)
-    return None
-
-
 def _next_order_number(tables: Tables) -> int:
     """Assign the next order number."""
     counts = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
@@ -387,7 +388,13 @@ def _store_allocation(
     lines = tuple(
         [
             AllocationLineRow(
-                at, ln.item, ln.name, ln.quantity, ln.price, ln.preorder_date
+                at,
+                ln.item,
+                ln.name,
+                ln.quantity,
+                ln.price,
+                ln.preorder_date,
+                ln.choice_label,
             )
             for at, ln in enumerate(allocated.lines)
         ]

@@ -42,7 +42,7 @@ class AllocationHandlers:
         args, deadline = context.args, context.deadline
         while True:
             (command,) = await self._build_commands(
-                [args], [args.postcode], [args.email], deadline
+                [args], [args.postcode], [args.email], [args.text_hashes], deadline
             )
             try:
                 return await self._dispatcher.propose(command, deadline)
@@ -56,7 +56,7 @@ class AllocationHandlers:
     ) -> BatchDecided:
         args, deadline = context.args, context.deadline
         takes = await self._build_commands(
-            args.takes, args.postcodes, args.emails, deadline
+            args.takes, args.postcodes, args.emails, args.text_hashes, deadline
         )
         result = await self._dispatcher.propose(AllocateBatch(tuple(takes)), deadline)
         decided = cast("BatchDecided", result)
@@ -70,18 +70,19 @@ class AllocationHandlers:
         takes: Sequence[calls.AllocateStockArgs],
         postcodes: Sequence[str | None],
         emails: Sequence[str | None],
+        text_hashes: Sequence[Sequence[str] | None],
         deadline: float,
     ) -> list[AllocateStock]:
-        """Build allocations, with the lookups for their postcodes and addresses."""
+        """Build allocations, with the lookups for their addresses and texts."""
         commands = [
             self._build_command(*each) for each in zip_longest(takes, postcodes)
         ]
         has_code = any(each.choice and each.choice.discount_code for each in commands)
-        if not (self._has_tax_table or has_code):
+        if not (self._has_tax_table or has_code or any(text_hashes)):
             return commands
 
         def query(tables: Tables) -> tuple[list[AllocateStock], bool]:
-            orders = zip_longest(commands, postcodes, emails)
+            orders = zip_longest(commands, postcodes, emails, text_hashes)
             completed = [allocation.with_lookups(tables, *each) for each in orders]
             return completed, tax_table.current(tables) is not None
 

@@ -25,11 +25,19 @@ BATCH_WAIT_SECONDS_MAX: Final = 0.1
 
 _OUTAGE_CODES: Final = OUTCOME_UNKNOWN | {"unavailable", "overloaded"}
 
+_BATCHED_ARGUMENTS: Final = {
+    "postcode": "postcodes",
+    "email": "emails",
+    "text_hashes": "text_hashes",
+}
+"""The arguments of ``take`` that ``take_batch`` lists apart, and their names there."""
+
 
 class _Allocation(NamedTuple):
     command: AllocateStock
     postcode: str | None
     email: str | None
+    text_hashes: tuple[str, ...]
     decision: Deferred[msgspec.Raw]
 
     def to_arguments(self) -> dict[str, Any]:
@@ -38,6 +46,8 @@ class _Allocation(NamedTuple):
             arguments["postcode"] = self.postcode
         if self.email is not None:
             arguments["email"] = self.email
+        if self.text_hashes:
+            arguments["text_hashes"] = self.text_hashes
         return arguments
 
 
@@ -85,12 +95,13 @@ class AllocationBatcher:
         command: AllocateStock,
         postcode: str | None = None,
         email: str | None = None,
+        text_hashes: tuple[str, ...] = (),
     ) -> Deferred[msgspec.Raw]:
         """Queue an order's request for stock, and fire with the inventory's decision.
 
         The decision is still encoded. Errors are the same as without batching.
         """
-        allocation = _Allocation(command, postcode, email, Deferred())
+        allocation = _Allocation(command, postcode, email, text_hashes, Deferred())
         self._queue.append(allocation)
         if self._latest is None and self._timer is None:
             # Send at the end of this reactor turn, so that checkouts that were
@@ -168,7 +179,7 @@ class AllocationBatcher:
 
     async def _call_batch(self, takes: list[dict[str, Any]]) -> list[msgspec.Raw]:
         arguments = {"takes": takes}
-        for name, plural in (("postcode", "postcodes"), ("email", "emails")):
+        for name, plural in _BATCHED_ARGUMENTS.items():
             if any(values := [take.pop(name, None) for take in takes]):
                 arguments[plural] = values
         try:

@@ -15,9 +15,7 @@ from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash, Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import (
-    Trusted,
-)
+from cartnet.shop.api.annotations import Omittable, Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Address,
@@ -48,7 +46,7 @@ stock.
 """
 
 # A batch must fit in one request.
-assert 96 * BATCH_ORDERS_MAX + 12 * BATCH_LINES_MAX < JSON_DELIMITERS_MAX
+assert 96 * BATCH_ORDERS_MAX + 15 * BATCH_LINES_MAX < JSON_DELIMITERS_MAX
 
 
 class ContactArgs(Arguments, frozen=True):
@@ -186,6 +184,7 @@ class AllocateStockArgs(Arguments, frozen=True):
     choice: Choice | None = None
     postcode: Postcode | None = None
     email: _StoredEmail | None = None
+    text_hashes: Annotated[tuple[str, ...], Omittable(versions.V15)] = ()
 
     def __post_init__(self) -> None:
         _check_lines(self.lines)
@@ -200,18 +199,21 @@ def _count_line_keys(args: AllocateStockArgs) -> int:
 
 
 class AllocateBatchArgs(Arguments, frozen=True):
-    """Several allocations, and the postcode and email address of each."""
+    """Several allocations, and the postcode, email address and text hashes of each."""
 
     takes: tuple[AllocateStockArgs, ...]
     postcodes: tuple[Postcode | None, ...] = ()
     emails: tuple[_StoredEmail | None, ...] = ()
+    text_hashes: Annotated[
+        tuple[tuple[str, ...] | None, ...], Omittable(versions.V15)
+    ] = ()
 
     def __post_init__(self) -> None:
         if not 1 <= len(self.takes) <= BATCH_ORDERS_MAX:
             raise ValueError(f"takes must have 1 to {BATCH_ORDERS_MAX} entries")
         if sum([len(take.lines) for take in self.takes]) > BATCH_LINES_MAX:
             raise ValueError(f"takes must have at most {BATCH_LINES_MAX} lines in all")
-        for name in ("postcodes", "emails"):
+        for name in ("postcodes", "emails", "text_hashes"):
             if len(getattr(self, name)) not in (0, len(self.takes)):
                 raise ValueError(f"{name} must have one entry for each of takes")
 

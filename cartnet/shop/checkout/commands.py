@@ -80,6 +80,7 @@ class AllocatedLine(
     quantity: int
     price: int
     preorder_date: Annotated[str | None, Since(versions.V11)] = None
+    choice_label: Annotated[str | None, Since(versions.V15)] = None
 
 
 class Shortage(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -187,6 +188,17 @@ class RequestedLine(
     text_units: Annotated[int, Since(versions.V11)] = 0
 
 
+class ChoiceCheck(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The outcome of comparing a line's texts with its item's ``choices``.
+
+    :ivar digest: Identifies the list with which they were compared.
+    :ivar is_listed: Whether that list has all of the texts.
+    """
+
+    digest: str
+    is_listed: bool
+
+
 class AllocateStock(Command, frozen=True, tag="take"):
     """Decide a checkout: allocate stock for all of its lines, or for none.
 
@@ -207,6 +219,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar code_use: Stands for the email address, if the code works once per customer.
     :ivar vat_place: Whether the address is in the EU's VAT area. Without it, a place
         that has no tax rates is not taxed, and an item's own rate overrides a 0.
+    :ivar choice_checks: By item, for the lines that have texts and offer choices.
     """
 
     # On PostgreSQL, this runs inside another command, which holds the locks.
@@ -226,6 +239,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     place: Annotated[PlaceRates | None, Since(versions.V9)] = None
     code_use: Annotated[CodeUse | None, Since(versions.V10)] = None
     vat_place: Annotated[VatPlace | None, Since(versions.V15)] = None
+    choice_checks: Annotated[dict[str, ChoiceCheck] | None, Since(versions.V15)] = None
 
 
 class AllocateBatch(Command, frozen=True, tag="take_batch"):

@@ -385,7 +385,9 @@ class Coordinator:
 
     async def _allocate(self, command: AllocateStock, begun: CheckoutBegun) -> Decision:
         try:
-            result = await self._batcher.allocate(command, begun.postcode, begun.email)
+            result = await self._batcher.allocate(
+                command, begun.postcode, begun.email, begun.text_hashes
+            )
         except ApiError:
             self._decided_at = None
             raise

@@ -19,6 +19,8 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
         That is so if the checkout began at format version 7 or later.
     :ivar postcode: The address's postcode, which the inventory must not log.
     :ivar email: The email address, if there is a discount code. It is never logged.
+    :ivar text_hashes: The hashes of each line's texts, or empty if no line has any.
+        They are never logged either.
     """
 
     order: str
@@ -29,6 +31,7 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
     choice: Choice | None = None
     postcode: str | None = None
     email: str | None = None
+    text_hashes: tuple[str, ...] = ()
 
 
 class RestockBegun(msgspec.Struct, frozen=True):

@@ -18,6 +18,7 @@ class AllocationLineRow(msgspec.Struct, frozen=True, gc=False):
     quantity: int
     price: int
     preorder_date: Annotated[str | None, Since(11)] = None
+    choice_label: Annotated[str | None, Since(15)] = None
 
 
 @stored(

@@ -148,6 +148,8 @@ def _show_line(order: OrderRow, line: OrderLineRow) -> ShownLine:
     shown = ShownLine(line.item, line.name, line.quantity, line.price)
     if line.texts:
         shown = replace(shown, texts=decode_texts(line.texts))
+    if line.choice_label:
+        shown = replace(shown, choice_label=line.choice_label)
     if date := line.preorder_date:
         shown = replace(shown, preorder_date=date, waiting=order.waits_for(line.item))
     return shown

@@ -17,6 +17,7 @@ from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import count_units, decode_texts, longest_length
+from cartnet.shop.checkout import text_checks
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.documents.rules import invoices_in_advance
@@ -233,6 +234,9 @@ def to_checkout_begun(order: OrderRow) -> CheckoutBegun:
     """Describe a pending order for the checkout coordinator."""
     assert order.placed_at is None
     lines = tuple([_request_line(line) for line in order.lines])
+    hashes = []
+    if any(line.texts for line in order.lines):
+        hashes = [text_checks.hash_line(decode_texts(ln.texts)) for ln in order.lines]
     contact = contacts.decode_stored(order.contact)
     address = contact.postal_address
     choice = None if order.choice is None else _decode_choice(order.choice)
@@ -245,6 +249,7 @@ def to_checkout_begun(order: OrderRow) -> CheckoutBegun:
         choice=choice,
         postcode=None if address is None else address.postcode,
         email=contact.email if choice and choice.discount_code else None,
+        text_hashes=tuple(hashes),
     )
 
 
@@ -378,6 +383,7 @@ def place(
                     name=priced.name,
                     price=priced.price,
                     preorder_date=priced.preorder_date,
+                    choice_label=priced.choice_label,
                 )
                 for line, priced in zip(order.lines, allocated.lines, strict=True)
             ]

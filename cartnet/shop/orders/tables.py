@@ -116,6 +116,7 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
     """One line of an order. Name and price are null until stock has been allocated.
 
     :ivar texts: Its personal texts as JSON, or null.
+    :ivar choice_label: The label of the list from which those texts were chosen.
     """
 
     position: int
@@ -125,6 +126,7 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
     price: int | None = None
     preorder_date: Annotated[str | None, Since(versions.V11)] = None
     texts: Annotated[str | None, Since(versions.V11)] = None
+    choice_label: Annotated[str | None, Since(versions.V15)] = None
 
 
 @stored(

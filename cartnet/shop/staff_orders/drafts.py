@@ -12,7 +12,13 @@ from msgspec.structs import replace
 
 from cartnet.base.arithmetic import divide
 from cartnet.base.errors import ApiError
-from cartnet.shop.carts.texts import LineText, Texts, count_units, longest_length
+from cartnet.shop.carts.texts import (
+    LineText,
+    TextLimits,
+    Texts,
+    can_carry_over,
+    count_units,
+)
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.pricing.shipping import methods_serving
@@ -187,7 +193,10 @@ class Drafter:
         """Return the texts for an exchange's new units, if there is no doubt."""
         old = next(line for line in self.original.lines if line.item == returned.item)
         field = self.items[wanted.item].text_field
-        if field is None or not 0 < longest_length(old.texts) <= field.max_length:
+        if field is None or not old.texts:
+            return ()
+        limits = TextLimits(field.max_length, field.required, field.choices or ())
+        if not can_carry_over(old.texts, limits, is_choice=bool(old.choice_label)):
             return ()
         if repeated := _repeat_text(old, wanted.quantity):
             return repeated

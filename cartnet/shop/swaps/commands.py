@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
 
+from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.checkout.commands import OutOfStock
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
@@ -82,12 +86,16 @@ class SwappedItem(
 
     :ivar name: The name for the order's line, with the item's options.
     :ivar text_max_length: The longest personal text that it takes, or 0 for none.
+    :ivar choices: The only texts that it takes, if it has such a list.
+    :ivar choice_label: The label of that list.
     """
 
     item: str
     name: str
     preorder_date: str | None = None
     text_max_length: int = 0
+    choices: Annotated[tuple[str, ...], Since(versions.V15)] = ()
+    choice_label: Annotated[str | None, Since(versions.V15)] = None
 
 
 class Swapped(msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="swapped"):

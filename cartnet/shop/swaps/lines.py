@@ -19,11 +19,13 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.carts.texts import (
     TOO_MUCH_TEXT,
     LineText,
+    TextLimits,
+    are_listed,
+    can_carry_over,
     count_units,
     decode_texts,
     encode_texts,
     exceeds_limit,
-    longest_length,
 )
 from cartnet.shop.orders.tables import OrderLineRow
 from cartnet.shop.pricing.order_prices import decode_breakdown, encode_breakdown
@@ -49,6 +51,7 @@ class _Line:
     price: int
     preorder_date: str | None
     texts: Texts
+    choice_label: str | None
     charge: Charge
     tax_class: str | None
 
@@ -66,6 +69,7 @@ class _Line:
             self.price,
             self.preorder_date,
             encode_texts(self.texts, self.quantity),
+            self.choice_label,
         )
 
 
@@ -111,10 +115,16 @@ def _move(
             return rejections.conflict("texts_unclear", item=swap.item)
         lines[swap.item] = rest
     if given is None:
-        fits = longest_length(moved.texts) <= to.text_max_length
+        limits = TextLimits(to.text_max_length, required=False, choices=to.choices)
+        fits = can_carry_over(moved.texts, limits, is_choice=bool(moved.choice_label))
         given = moved.texts if fits else ()
     new = replace(
-        moved, item=to.item, name=to.name, preorder_date=to.preorder_date, texts=given
+        moved,
+        item=to.item,
+        name=to.name,
+        preorder_date=to.preorder_date,
+        texts=given,
+        choice_label=to.choice_label if are_listed(given, to.choices) else None,
     )
     if (existing := lines.get(swap.to)) is not None:
         if existing.terms != new.terms:
@@ -164,11 +174,14 @@ def _without(texts: Texts, removed: Texts) -> Texts:
 
 def _merge(line: _Line, added: _Line) -> _Line:
     own, other = line.charge, added.charge
+    # A label says that all of a line's texts were chosen from a list.
+    is_typed = any(each.texts and not each.choice_label for each in (line, added))
     return replace(
         line,
         quantity=line.quantity + added.quantity,
         preorder_date=added.preorder_date or line.preorder_date,
         texts=line.texts + added.texts,
+        choice_label=None if is_typed else added.choice_label or line.choice_label,
         charge=Charge(
             own.amount + other.amount, own.rate, own.discount + other.discount
         ),
@@ -198,6 +211,7 @@ def _read_lines(order: OrderRow) -> dict[str, _Line]:
             row.price or 0,
             row.preorder_date,
             decode_texts(row.texts),
+            row.choice_label,
             charge,
             tax_class,
         )

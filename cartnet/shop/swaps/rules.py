@@ -6,7 +6,6 @@ everything, and the order accepts no conflicting change until :func:`finish`.
 
 from __future__ import annotations
 
-import sys
 from itertools import count
 from typing import TYPE_CHECKING
 
@@ -15,6 +14,7 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX, ORDER_SWAPS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.carts.texts import decode_texts
 from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.orders import events, fulfilment, invoicing
 from cartnet.shop.orders import rules as orders
@@ -25,7 +25,12 @@ from cartnet.shop.orders.swap_history.reads import (
     slots_after,
 )
 from cartnet.shop.orders.swap_history.tables import IS_PENDING, OrderSwapRow
-from cartnet.shop.orders.tables import PREORDER_HOLDER, OrderRow, ShardCountersRow
+from cartnet.shop.orders.tables import (
+    PREORDER_HOLDER,
+    OrderLineRow,
+    OrderRow,
+    ShardCountersRow,
+)
 from cartnet.shop.pricing.order_prices import decode_breakdown, encode_breakdown
 from cartnet.shop.refunds.disputes import is_disputed_after
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -131,7 +136,8 @@ def _check(
         return invoicing.REPLACED_TOO_OFTEN
     # Try the swap now, because it must not fail later. Only the inventory knows the new
     # items, so assume the worst case for the limit on texts: that they accept them all.
-    items = [SwappedItem(s.to, "", text_max_length=sys.maxsize) for s in command.swaps]
+    texts = tuple([each.text for ln in order.lines for each in decode_texts(ln.texts)])
+    items = [SwappedItem(swap.to, "", choices=texts) for swap in command.swaps]
     trial = swap_lines(order, command.swaps, command.texts, items)
     return trial if isinstance(trial, CommandRejected) else None
 
@@ -194,7 +200,7 @@ def _replace_items(
         note=None,
         texts=None,
         change=order.changes + 1,
-        earlier_lines=_encode([replace(line, texts=None) for line in before.lines]),
+        earlier_lines=_encode([_without_texts(line) for line in before.lines]),
         earlier_breakdown=before.breakdown,
         slots=_encode(_assign_slots(tables, order, before)),
     )
@@ -242,6 +248,14 @@ def _assign_slots(tables: Tables, order: OrderRow, before: OrderRow) -> dict[str
         line.item: known[line.item] if line.item in known else next(unused)
         for line in order.lines
     }
+
+
+def _without_texts(line: OrderLineRow) -> dict[str, object]:
+    """Return the fields of a line for the swap's history."""
+    fields = msgspec.structs.asdict(replace(line, texts=None))
+    if line.choice_label is None:
+        del fields["choice_label"]  # Earlier releases stored no such key.
+    return fields
 
 
 def _encode(value: object) -> str:

@@ -13,9 +13,9 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.carts.texts import TextLimits
 from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import OutOfStock, Shortage
@@ -148,10 +148,13 @@ def _compare(
 
 def _describe(item: ItemRow) -> SwappedItem:
     name = line_name(item.name, item.option, item.options)
-    max_length = 0
-    if item.text_field:
-        max_length = msgspec.json.decode(item.text_field, type=TextLimits).max_length
-    return SwappedItem(item.item, name, item.preorder_date, max_length)
+    if not item.text_field:
+        return SwappedItem(item.item, name, item.preorder_date)
+    field = msgspec.json.decode(item.text_field, type=TextField)
+    choices, label = (field.choices, field.label) if field.choices else ((), None)
+    return SwappedItem(
+        item.item, name, item.preorder_date, field.max_length, choices, label
+    )
 
 
 def _lead_days(tables: Tables, units: Counter[str]) -> int:

@@ -204,6 +204,7 @@ def _allocation_for(shard: GroupCopy, shard_id: str, order: OrderRow) -> Allocat
             line.quantity,
             line.price or 0,
             line.preorder_date,
+            line.choice_label,
         )
         for position, line in enumerate(ordered)
     )

@@ -172,7 +172,9 @@ def _finish_checkouts(
 ) -> None:
     for begun in orders.pending(shard.objects):
         command = messages.allocate_command(shard_id, begun, 0, terms)
-        command = with_lookups(inventory.objects, command, begun.postcode, begun.email)
+        command = with_lookups(
+            inventory.objects, command, begun.postcode, begun.email, begun.text_hashes
+        )
         decision = inventory.apply(command)
         if not isinstance(decision, Decision):
             # Another order already has this order's number, so the inventory can never

@@ -96,17 +96,17 @@ def _list_holds(order: Order) -> str | None:
 
 
 def text_entries(order: Order) -> dict[str, list[dict[str, Any]]]:
-    """Describe each item's personal texts, as the ``meta_data`` of its line."""
+    """Describe each item's texts or choices, as the ``meta_data`` of its line."""
     entries: dict[str, list[dict[str, Any]]] = {line.item: [] for line in order.lines}
     ids = count(part_id(order.number or 0, 0))
     for line in order.lines:
         for number, each in enumerate(line.texts, 1):
-            key = "Text"
+            key = line.choice_label or "Text"
             if each.quantity < line.quantity:
                 key += f" {number} ({each.quantity} of {line.quantity})"
             entry = {"id": next(ids), "key": key, "value": each.text}
             html = escape(each.text, quote=False)
-            entry.update(display_key=key, display_value=html)
+            entry.update(display_key=escape(key, quote=False), display_value=html)
             entries[line.item].append(entry)
     return entries
 

@@ -58,11 +58,14 @@ class Customer:
         market.ask("watch_orders", market.operator).subscribe(self._feed)
 
     def add_engraved_preorder(self, second="Bob", date="2027-03-31"):
-        market, field = self.market, {"label": "Name", "max_length": 30}
-        details = {"preorder_date": date, "text_field": field}
+        field = {"label": "Name", "max_length": 30}
+        self.add_texts(ENGRAVING, second, preorder_date=date, text_field=field)
+
+    def add_texts(self, *texts, **details):
+        market = self.market
         market.ask("change_item", market.operator, item="A", **details)
         market.run(1)
-        for text in (ENGRAVING, second):
+        for text in texts:
             market.ask("add_to_cart", self._session, item="A", quantity=1, text=text)
 
     def check_out(self, **choices):
@@ -226,6 +229,18 @@ def test_preorder_has_its_date_at_once_and_its_texts_when_paid(customer):
         assert "ships together" in mail.text
     for text in (confirmation.text, Document(confirmation.html()).text):
         assert f"1 \xd7 Personal text: {ENGRAVING}" in text
+
+
+def test_a_choice_is_quoted_although_the_order_is_unpaid(customer):
+    field = {"label": "<b>Grind", "choices": ["Fine", "Whole"]}
+    customer.add_texts("Fine", "Whole", text_field=field)
+    customer.check_out(payment_method="bank_transfer")
+
+    (request,) = customer.new_mails()
+
+    for text in (request.text, Document(request.html()).text):
+        assert "1 \xd7 <b>Grind: Fine" in text
+        assert "ersonal text" not in text
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,11 @@ from __future__ import annotations
 import pytest
 
 from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
+from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.discounts.tables import CodeUseRow
 from cartnet.shop.orders.tables import OrderRow
@@ -43,6 +46,19 @@ def test_pending_order_gets_the_tax_tables_rates(trade):
         settle_orders(shop, TERMS)
         orders = shop.groups["s1"].objects.select(OrderRow, "TRUE")
         assert [(order.total, order.tax) for order in orders] == [(1199, 109)]
+
+
+def test_pending_order_keeps_its_choice(trade):
+    change = SharedChange(ids=("A",), text_field=TextField("Grind", choices=("Fine",)))
+    trade.inventory(ChangeItems(None, None, (change,)))
+    trade.groups["s1"](AddToCart("session-of-ann", None, "A", 1, text="Fine"))
+    trade.begin("s1", "ann", {})
+
+    with trade.copy() as shop:
+        settle_orders(shop, TERMS)
+        [order] = shop.groups["s1"].objects.select(OrderRow, "TRUE")
+        [taken] = shop.inventory.objects.select(AllocationRow, "TRUE")
+        assert order.lines[0].choice_label == taken.lines[0].choice_label == "Grind"
 
 
 def test_one_of_two_pending_orders_gets_the_code(trade):

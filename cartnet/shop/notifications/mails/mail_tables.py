@@ -20,7 +20,8 @@ if TYPE_CHECKING:
 class MailContext(NamedTuple):
     """The facts about a mail that decide the notes below an order's lines.
 
-    :ivar with_texts: Whether the mail may quote personal texts.
+    :ivar with_texts: Whether the mail may quote personal texts. It may always quote a
+        choice, because the shop wrote that.
     :ivar today: The mail's date in the shop's time zone, such as ``2026-12-31``.
     """
 
@@ -62,19 +63,33 @@ def unrefunded_lines(order: Order, mail: MailContext) -> list[str]:
         # A refund does not say which of a line's texts it was for.
         is_uniform = all(each.quantity == line.quantity for each in line.texts)
         is_known = is_uniform or units == line.quantity
-        context = mail if is_known else mail._replace(with_texts=False)
-        lines += [indent(note, "    ") for note in _notes(order, line, context)]
+        notes = _notes(order, line, mail, is_known=is_known)
+        lines += [indent(note, "    ") for note in notes]
     return lines
 
 
-def _notes(order: Order, line: ShownLine, mail: MailContext) -> Iterator[str]:
-    """Yield the date of a pre-order that is still awaited, and the personal texts."""
+def _notes(
+    order: Order, line: ShownLine, mail: MailContext, *, is_known: bool = True
+) -> Iterator[str]:
+    """Yield the date of a pre-order that is still awaited, and the personal texts.
+
+    :param is_known: Whether it is clear which texts the listed units have.
+    """
     if line.preorder_date and line.waiting and order.status != "cancelled":
         yield _preorder_note(order, line.item, line.preorder_date, mail.today)
-    if line.texts and not mail.with_texts:
+    label = line.choice_label
+    is_quoted = is_known and (mail.with_texts or label)
+    if line.texts and not is_quoted and not label:
         yield _("Your personal text is saved with the order.")
-    for each in line.texts if mail.with_texts else ():
-        note = _("Personal text: %(text)s") % {"text": isolate_bidi(each.text)}
+    for each in line.texts if is_quoted else ():
+        text = isolate_bidi(each.text)
+        if label:
+            note = _("%(label)s: %(text)s") % {
+                "label": isolate_bidi(label),
+                "text": text,
+            }
+        else:
+            note = _("Personal text: %(text)s") % {"text": text}
         is_for_all = each.quantity == line.quantity
         yield note if is_for_all else f"{each.quantity} \N{MULTIPLICATION SIGN} {note}"
 

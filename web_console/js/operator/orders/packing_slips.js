@@ -71,11 +71,13 @@ export class PackingSlips {
     );
   }
 
-  /** Look up labels such as "Engraving" in the catalogue, because an order does not store them. */
+  /** Look up labels such as "Engraving" in the catalogue, because an order stores only a choice's. */
   async #loadTextLabels(seesHidden) {
     const unknown = this.#orders
       .flatMap(({ lines }) => lines)
-      .filter(({ item, texts }) => texts && !this.#textLabels.has(item));
+      .filter(
+        ({ item, texts, choice_label }) => texts && !choice_label && !this.#textLabels.has(item),
+      );
     const ids = [...new Set(unknown.map(({ item }) => item))];
     const items = ids.length > 0 && (await attempt(() => getItems(ids, seesHidden)));
     if (!items) return;
@@ -169,7 +171,7 @@ export class PackingSlips {
         h(
           "tbody",
           {},
-          lines.map(({ item, name, quantity, texts, ordered = quantity }) =>
+          lines.map(({ item, name, quantity, texts, choice_label, ordered = quantity }) =>
             h(
               "tr",
               {},
@@ -179,7 +181,10 @@ export class PackingSlips {
                 {},
                 h("bdi", {}, name),
                 texts &&
-                  userText(this.#textLabels.get(item) ?? gettext("Personal text"), "slip-label"),
+                  userText(
+                    choice_label ?? this.#textLabels.get(item) ?? gettext("Personal text"),
+                    "slip-label",
+                  ),
                 textList({ texts, quantity: ordered }, quantity < ordered, TEXT_LINES_MAX),
               ),
               h("td", {}, h("bdi", {}, item)),

@@ -1,0 +1,1 @@
+"""Choices without stock, such as the grinds of one coffee."""
