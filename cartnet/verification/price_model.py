@@ -168,7 +168,7 @@ def prior_price(
 
     def offer(time: int) -> tuple[int, bool] | None:
         item = next((each for since, each in edits[::-1] if since <= time), None)
-        if item is None or item.get("hidden"):
+        if item is None or item.get("hidden") or item.get("available_from"):
             return None
         shown = on_sale(item, [_as_of(sale, time) for sale in sales], time)
         return shown["price"], is_reduced(shown)

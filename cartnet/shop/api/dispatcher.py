@@ -209,7 +209,11 @@ class Dispatcher:
         if call.argument_versions.required_version(args) > self.store.version:
             raise self._still_upgrading()
         older = call.argument_versions.drop_unused(args, self.store.version)
-        return msgspec.convert(older, call.arguments)
+        try:
+            return msgspec.convert(older, call.arguments)
+        except msgspec.ValidationError:
+            # The call does nothing but clear a newer field.
+            raise self._still_upgrading() from None
 
     async def _check_version(self, handler: Handler, context: RequestContext) -> Any:
         if self.store.version < context.call.since:

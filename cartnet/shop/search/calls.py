@@ -112,7 +112,8 @@ class FindItemsArgs(Arguments, frozen=True):
         costly.
     :ivar category: Lists only this category and its subcategories, by an item's
         ``category`` or ``extra_categories``.
-    :ivar in_stock: Lists only products that can be ordered now, including pre-orders.
+    :ivar in_stock: Lists only products that have stock, including pre-orders and items
+        that wait for their ``available_from``.
     :ivar sort: The default is ``relevance`` with ``text``, and ``name`` without.
         ``featured`` lists the products that have a ``position`` first, lowest first,
         and then the rest by name. A product has the lowest position of its variants,

@@ -1,4 +1,4 @@
-"""A workload client that runs sales, restricts codes and loads tax tables."""
+"""A workload client that runs sales and drops, restricts codes and loads tax tables."""
 
 from __future__ import annotations
 
@@ -35,6 +35,7 @@ class Marketer(Owner):
         steps = [self._change_settings, self._load_tax_table, self._restrict_code]
         steps += [self._change_welcome_code, self._raise_order_number, self._rename]
         steps += [self._change_sales, self._edit_item, self._write_back] * 2
+        steps.append(self._schedule_drop)
         while not self.stopping:
             await self.random.choice(steps)()
             await self.pause(self.random.expovariate(1 / self._think_seconds))
@@ -80,6 +81,13 @@ class Marketer(Owner):
             details["position"] = self.random.randrange(3)
         details |= offers.draw_shipping_details(self.random)
         await self._write("change_item", item=item, **details)
+
+    async def _schedule_drop(self) -> None:
+        """Make an item wait briefly, or postpone or end its wait."""
+        delay = self.random.choice((None, 0, 1, 2, 2))
+        time = 0 if delay is None else int(self._wall()) + delay
+        item = self.random.choice(self.scope.items)
+        await self._write("change_item", item=item, available_from=time)
 
     async def _rename(self) -> None:
         category, other = self.random.sample(offers.CATEGORIES, 2)

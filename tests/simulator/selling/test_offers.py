@@ -24,6 +24,7 @@ def test_leaders_crash_and_clocks_jump() -> None:
         "an order paid a surcharge",
         "a checkout was declined with not_shippable",
         "a sale price was written back",
+        "a checkout came too early",
         "a prior price during a merge",
         "a renaming was merging",
         faults=("crash leader", "clock jump"),

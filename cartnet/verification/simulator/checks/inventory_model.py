@@ -90,6 +90,8 @@ class InventoryModel(LogModel):
     :ivar table: the stored price and the stock of each item.
     :ivar contacts: each checkout's address, which the caller takes from the shards.
     :ivar checkouts: the checkouts that the last entry priced under saved settings.
+    :ivar early_checkouts: the number of checkouts in the last entry that came before an
+        item's ``available_from``.
     :ivar sold_items: the items that the last entry sold.
     :ivar sold: the units of each item allocated to orders and not restocked.
     :ivar allocations: the stock allocated to each order at its checkout.
@@ -125,6 +127,7 @@ class InventoryModel(LogModel):
         self.limits = limits
         self.imports = ImportModel(0 if limits is None else limits.idle_seconds)
         self.sold_items: list[str] = []
+        self.early_checkouts = 0
         self.table: Table = {}
         self.sold: dict[str, int] = defaultdict(int)
         self.allocations: dict[OrderKey, Purchase] = {}
@@ -185,7 +188,7 @@ class InventoryModel(LogModel):
         command = self.read(payload)
         kind, self.sales, self.batch = command.pop("do"), [], set()
         self.sold_items, self.checkouts, self.imports.event = [], [], None
-        self.verdicts = []
+        self.verdicts, self.early_checkouts = [], 0
         if kind == "found":
             if not self._initialised:
                 self._initialised = True
@@ -242,6 +245,8 @@ class InventoryModel(LogModel):
                 self._change_terms(kind, command)
             case "advance_sales":
                 self.offers.change_sales(kind, command, self.date)
+            case "advance_item_sales":
+                self.offers.open_items(self.table, self.date)
             case "stage_tax_rates":
                 self.offers.stage_rates(**command)
             case "discard_tax_rates" | "forget_code_uses":
@@ -490,6 +495,11 @@ class InventoryModel(LogModel):
         if decision is None and looked_up != (self.offers.tax_batch, code.get("salt")):
             return  # The shard tries again, with the new tax table or salt.
         requested = [(line["item"], line["quantity"]) for line in lines]
+        waits = any(self.offers.is_waiting(item, self.date) for item, _ in requested)
+        if waits and "staff" not in chosen:
+            self._refused.add(order)
+            self.early_checkouts += 1
+            return
         if any(self.table.get(item, (0, 0))[1] < count for item, count in requested):
             self._refused.add(order)
             return

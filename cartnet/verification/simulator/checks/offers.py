@@ -53,6 +53,7 @@ if TYPE_CHECKING:
 _COMPARED_FIELDS: Final = (
     *("price", "regular_price", "compare_at_price"),
     *("category", "extra_categories", "group", "shipping_class", "lead_days"),
+    "available_from",
 )
 _EXPORT_BYTES_MAX: Final = 1_000_000
 
@@ -70,6 +71,7 @@ class ItemChecker:
 
     def check_entry(self, cursor: Any, index: int, command: Json) -> None:
         offers, require = self._model.offers, self._tally.require
+        self._tally.reached["a checkout came too early"] += self._model.early_checkouts
         if not offers.sales:
             return
         page = rules.list_page(Tables(cursor), None, _EXPORT_BYTES_MAX)
@@ -277,13 +279,16 @@ def check_freshness(
 
 
 def unshown_boundary(cluster: SimulatedCluster) -> str | None:
-    """Describe a sale whose start or end reads have yet to show, if any."""
+    """Describe a sale's start or end, or an opening, that reads have yet to show."""
     name = cluster.topology.inventory.names[0]
     shown = sale_prices.schedule(Tables(cluster.plain_cursor(name)))
     soon = int(cluster.world.hosts[name].environment.wall()) + _SOON_SECONDS
     for sale in shown.sales:
         if any(shown.at < (at or 0) <= soon for at in (sale.starts_at, sale.ends_at)):
             return f"{sale} is shown as of {shown.at}"
+    for item in catalogue.shown_items(cluster.plain_cursor(name)):
+        if 0 < item.get("available_from", 0) <= soon:
+            return f"{item} still waits"
     return None
 
 

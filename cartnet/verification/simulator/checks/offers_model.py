@@ -18,6 +18,7 @@ ITEM_FIELDS: Final = (
     *("price", "compare_at_price", "category", "extra_categories", "group"),
     *("tax", "tax_class", "weight_grams", "requires_shipping"),
     *("preorder_date", "text_field", "shipping_class", "lead_days"),
+    "available_from",
 )
 """The fields of an item on which an order depends."""
 
@@ -82,6 +83,19 @@ class OffersModel:
         for item in self.items.keys() - table.keys():
             del self.items[item]
             self.edits[item].append((now, None))
+
+    def is_waiting(self, item: str, now: int) -> bool:
+        """Return whether customers may not order an item yet."""
+        return bool(now < self.items.get(item, {}).get("available_from", 0))
+
+    def open_items(self, table: Table, now: int) -> None:
+        """Apply ``advance_item_sales``. No workload imports ``available_from``."""
+        changes = [
+            {"item": item, "available_from": 0}
+            for item, fields in self.items.items()
+            if 0 < fields.get("available_from", 0) <= now
+        ]
+        self.edit(changes, table, now)
 
     def change_sales(self, kind: str, command: Json, now: int) -> None:
         """Apply ``put_sale``, ``remove_sale`` or ``advance_sales``."""

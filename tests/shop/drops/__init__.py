@@ -1,0 +1,1 @@
+"""Items that can be ordered only from a set time."""
