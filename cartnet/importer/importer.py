@@ -177,7 +177,8 @@ class Importer:
                 counts = summary.counts if dry_run else await self._upload(summary)
                 break
             except ApiError as error:
-                if await self._must_drop_dates(error):
+                if self._can_schedule and "upgrading" in error.details:
+                    # An older process keeps the shop from storing dates and choices.
                     self._can_schedule = False
                     continue
                 if error.details.get("state") not in _RUNNING:
@@ -201,14 +202,6 @@ class Importer:
             notices = (_NOT_RECORDED, *report.notices)
             report = msgspec.structs.replace(report, notices=notices)
         return ImportResult(report, item_count, summary.is_first, counts.revision)
-
-    async def _must_drop_dates(self, error: ApiError) -> bool:
-        """Return whether an older process keeps the shop from storing dated sales."""
-        return (
-            self._can_schedule
-            and "upgrading" in error.details
-            and await self._plan.run(ImportPlan.has_scheduled_sales)
-        )
 
     # --- Comparing ---
 

@@ -170,7 +170,8 @@ class CsvExport:
 
 def _format_text_field(field: TextField) -> str:
     limits = {"max_length": str(field.max_length), "required": _flag(field.required)}
-    return format_options({"label": field.label, **limits})
+    choices = {"choices": "; ".join(field.choices)} if field.choices else {}
+    return format_options({"label": field.label, **choices, **limits})
 
 
 def _text(text: str | None) -> str:

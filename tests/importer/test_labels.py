@@ -50,8 +50,13 @@ EFFECTS = {
     "Needs shipping": ("no", "requires_shipping", False),
     "Tax class": ("Reduced", "tax_class", "reduced"),
     "Tax rate (%)": ("7", "tax", "7"),
-    "Personal text": ("label: A | max_length: 9", "text_field", TextField("A", 9)),
-    "Label of the text field": ("Motto", "text_field", TextField("Motto")),
+    "Personal text or choice": (
+        "label: A | max_length: 9",
+        "text_field",
+        TextField("A", 9),
+    ),
+    "Label of the field": ("Motto", "text_field", TextField("Motto")),
+    "Choices": ("A; B\nC", "text_field", TextField("Name", choices=("A", "B", "C"))),
     "Maximum length": ("12", "text_field", TextField("Name", 12)),
     "Customers must fill it in": ("yes", "text_field", TextField("Name", 500, True)),
     "Filter values": ("Colour:Red", "filter_values", ("Colour:Red",)),
@@ -82,7 +87,7 @@ def test_the_table_has_every_label_of_the_form() -> None:
 @pytest.mark.parametrize("label", EFFECTS)
 def test_label_works_as_a_title(label: str) -> None:
     cell, field, value = EFFECTS[label]
-    is_rule = label in ("Maximum length", "Customers must fill it in")
+    is_rule = label in ("Choices", "Maximum length", "Customers must fill it in")
 
     (item,) = items(table({label: cell} | ({"Text field": "Name"} if is_rule else {})))
 

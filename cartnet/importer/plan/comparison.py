@@ -126,7 +126,7 @@ class Comparison:
     :param shop_id: the shop's id. It is None if the file does not need it, or if the
         shop cannot yet record imports.
     :param now: the Unix time for which the file's sales are compared.
-    :param can_schedule: whether the shop can store a sale with dates.
+    :param can_schedule: whether the shop can store sales with dates, and choices.
     :ivar left_out: the valid rows that give no item.
     :ivar wrongly_removed: such an id that the file would remove, and its sheet's name.
     """
@@ -178,7 +178,7 @@ class Comparison:
         self._decimals = decimals
         self._reads_all = reads_all or protected_ids is not None
         self._survey = survey
-        self._source = OptionItems(parsed, survey, scratch)
+        self._source = OptionItems(parsed, survey, scratch, can_list=can_schedule)
         self.left_out = self._source.left_out
         self._items = copies.apply(iter(self._source))
         self._spellings = OptionSpellings()

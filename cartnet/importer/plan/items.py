@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from cartnet.importer.plan.old_cells import OldCells
     from cartnet.importer.products.parsed_file import ParsedFile
     from cartnet.shop.catalogue.commands import StagedItem
+    from cartnet.shop.catalogue.details import TextField
     from cartnet.shop.catalogue.results import DescribedItem
 
 _KEPT: Final = Note(
@@ -108,6 +109,11 @@ _KEPT_CLASS: Final = Note(
 )
 _KEPT_CATEGORIES: Final = Note(
     "The further categories in brackets are not in the file, but are kept for {items}"
+)
+_KEPT_TEXT_FIELD: Final = Note(
+    "An item can have only one personal text or choice, so the shop keeps its own, and"
+    " customers cannot make the file's choices for {items}",
+    is_warning=True,
 )
 _KEPT_FILTER_VALUES: Final = Note(
     "The file has other filter values, such as colours, but products that are already"
@@ -275,6 +281,9 @@ class ItemChecker:
             item = self._add_categories(row, old.extra_categories, item)
         if old and old.options and header.is_platform_export:
             item = _keep_options(old, item)
+        if old and old.text_field and item.text_field:
+            field = self._merge_text_field(row, old.text_field, item.text_field)
+            item = replace(item, text_field=field)
         if old and old.handle and "handle" not in header.positions:
             # The file's links may be a supplier's, so they replace no old address.
             item = replace(item, handle=None)
@@ -345,6 +354,19 @@ class ItemChecker:
         if sale.starts_at is None and item.price is not None:
             return replace(item, price=sale.price, compare_at_price=item.price)
         return item
+
+    def _merge_text_field(self, row: int, old: TextField, new: TextField) -> TextField:
+        """Return the text field that a row asks for, if its item has one already."""
+        header = self._parsed.header_at(row)
+        is_same_choice = old.choices and old.label == new.label
+        if new.choices and header.source == "WooCommerce" and not is_same_choice:
+            self.findings.add(_KEPT_TEXT_FIELD, row, new.label)
+            return old
+        if new.choices or not old.choices:
+            return new
+        # Only a file that could have listed the choices removes them.
+        is_cleared = header.positions.keys() & {"text_field", "text choices"}
+        return replace(new, choices=() if is_cleared else old.choices)
 
     def _keep_search_fields(
         self, row: int, old: DescribedItem, item: StagedItem

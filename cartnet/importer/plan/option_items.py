@@ -1,4 +1,4 @@
-"""Adds options to a file's items, and splits rows with choices into variants.
+"""Adds options to a file's items, and makes variants or a text field of choices.
 
 Products that are already in the shop may keep their options. See ``option_survey.py``.
 """
@@ -14,8 +14,14 @@ from cartnet.importer.fields.notices import Remark, Sample
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.plan.option_survey import State
-from cartnet.importer.products.choices import split_item, stem_of_variant
+from cartnet.importer.products.choices import (
+    make_text_field,
+    relabel,
+    split_item,
+    stem_of_variant,
+)
 from cartnet.importer.products.item_table import InvalidItem
+from cartnet.importer.products.option_readings import OptionReading
 from cartnet.importer.products.scratch import create_empty, pack, unpack
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ID_SEPARATOR
@@ -25,6 +31,7 @@ if TYPE_CHECKING:
     from sqlite3 import Connection
 
     from cartnet.importer.plan.option_survey import OptionSurvey
+    from cartnet.importer.products.choices import Combination
     from cartnet.importer.products.item_table import Entry
     from cartnet.importer.products.parsed_file import ParsedFile
     from cartnet.shop.catalogue.results import DescribedItem
@@ -33,6 +40,15 @@ _UPDATE: Final = ("update_options", "true")
 
 _SPLIT: Final = Note(
     "Choices in one cell became variants, which all have their row's price, for {items}"
+)
+_LISTED: Final = Note(
+    "Where a variation stands for any value of an attribute, customers choose one from"
+    " a list. All values share the row's price and stock, for {items}"
+)
+_NOT_LISTED: Final = Note(
+    "Customers cannot make the choices of {items} yet, because the shop is being"
+    " upgraded. Import the file again afterwards",
+    is_warning=True,
 )
 _REPEATED_CHOICES: Final = Note(
     "Other variations already stand for the same choices, so the import leaves out"
@@ -97,12 +113,19 @@ _VARIANT_FIELDS: Final = (
 class OptionItems:
     """The items to compare with the shop. Several of them may come from one row.
 
+    :param can_list: whether the shop can store a text field with choices.
     :ivar left_out: the valid rows that give no item.
     """
 
     def __init__(
-        self, parsed: ParsedFile, survey: OptionSurvey, scratch: Connection
+        self,
+        parsed: ParsedFile,
+        survey: OptionSurvey,
+        scratch: Connection,
+        *,
+        can_list: bool,
     ) -> None:
+        self._can_list = can_list
         self.findings = Findings(parsed)
         self.left_out = Sample[Remark]()
         self._parsed = parsed
@@ -181,7 +204,7 @@ class OptionItems:
         return completed
 
     def _split_product(self, product: str) -> None:
-        """Replace each of a product's rows that has choices with its variants."""
+        """Give each of a product's rows that has choices its variants or its field."""
         entries = self._parsed.table.entries_of(product)
         has_invalid_row = any(isinstance(each.item, InvalidItem) for each in entries)
         # In WooCommerce, "Red in any size" may stand beside "Red in XL", which wins.
@@ -190,25 +213,69 @@ class OptionItems:
         for entry in sorted(entries, key=_count_open_options):
             row, item, _, reading = entry
             state = self._survey.state_of(entry)
-            if not (reading and reading.choices) or self._survey.keeps_options(state):
+            if not (reading and reading.choices):
                 continue
             existing = self._survey.variants_of(item.item)
+            was_split = existing or (reading.can_split and state is State.SPLIT)
+            is_listed = reading.prefers_field and not was_split
+            if is_listed and not self._can_list:
+                is_listed = False
+                if not reading.can_split:
+                    self.findings.add(_NOT_LISTED, row)
+            is_split = reading.can_split and not self._survey.keeps_options(state)
+            if not (is_listed or is_split):
+                continue
             if has_invalid_row:
                 self.findings.add(_BESIDE_INVALID_ROW, row)
                 self._replace_row(row, map(InvalidItem, (item.item, *existing)))
                 continue
             item = replace(item, **reading.descriptions)
+            if is_listed:
+                self._list_choices(row, item, reading, state, taken)
+                continue
             made = [*split_item(item, reading.choices, reading.fixed, taken, existing)]
             dropped = sorted(existing.keys() - {each.item for each in made})
             if not made:
-                self.findings.add(_REPEATED_CHOICES, row)
-                self.leave_out(row, "other variations stand for the same choices")
+                self._leave_out_repeated(row)
             elif state is not State.SPLIT:
                 self.findings.add(_SPLIT, row, f"{len(made)} variants")
             if state in (State.OLD, State.SPLIT):
                 dropped.append(item.item)
             retired = (RetiredItem(each, hidden=True, handle="") for each in dropped)
             self._replace_row(row, (*made, *retired))
+
+    def _list_choices(
+        self,
+        row: int,
+        item: StagedItem,
+        reading: OptionReading,
+        state: State,
+        taken: set[Combination],
+    ) -> None:
+        """Give a row's item a text field. Options with only one value stay options."""
+        has_siblings = any(taken)
+        field = make_text_field(reading.choices, reading.fixed, taken)
+        if not field.choices:
+            if not self._survey.keeps_options(state):
+                self._leave_out_repeated(row)
+                self._replace_row(row, ())
+            return
+        if not item.options:
+            # The row's label is only the variation's number in WooCommerce.
+            item = relabel(item, ", ".join(field.choices) if has_siblings else "")
+        fixed = {
+            name: values[0]
+            for name, values in reading.choices.items()
+            if len(values) == 1 and name not in (item.options or ())
+        }
+        if fixed := fixed | reading.fixed:
+            item = OptionReading(fixed).apply(item)
+        self.findings.add(_LISTED, row, field.label)
+        self._replace_row(row, [replace(item, text_field=field)])
+
+    def _leave_out_repeated(self, row: int) -> None:
+        self.findings.add(_REPEATED_CHOICES, row)
+        self.leave_out(row, "other variations stand for the same choices")
 
     def _update_earlier_variants(self, entry: Entry) -> None:
         """Apply a row without choices to the variants that it was once split into.
@@ -217,8 +284,8 @@ class OptionItems:
         list now has a row CAP, both sizes get its price, and no item CAP is added.
         """
         row, item, _, reading = entry
-        if reading and reading.choices:
-            return  # _split_product handles the rows with choices.
+        if reading and reading.can_split:
+            return  # _split_product handles such rows.
         variant_ids = self._survey.variants_of(item.item)
         if isinstance(item, InvalidItem):
             # The placeholders keep an import with ``replace`` from removing them.

@@ -174,6 +174,8 @@ def _state_of(item: DescribedItem, match: Match) -> State:
     product, reading, label = match
     if reading is None:
         return State.UNCLEAR
+    if reading.prefers_field and item.text_field and item.text_field.choices:
+        return State.CURRENT
     if reading.choices and label is not None:
         has_new_siblings = item.group and product.startswith("i")
         is_counted = item.track_stock and item.stock

@@ -1,4 +1,4 @@
-"""Reads the choices that a row lists in one cell, and makes a variant of each.
+"""Reads the choices that a row lists in one cell, as variants or as a text field.
 
 For the manual:
 
@@ -12,12 +12,21 @@ and with an id such as ``JUMPER~~m-navy``.
   and for a stock above 0.
 - If a later file lists fewer choices, the other variants are hidden.
 - In a sheet of your own, such a cell only causes a warning, as ``38,5`` is one size.
+
+A WooCommerce variation that stands for any grind instead keeps its SKU and its stock,
+and gets the values as a required choice. Several attributes are combined, as in
+``Fine / Light``. The rules above apply only in these cases:
+
+- The attribute is a size or a colour, and the stock is not counted.
+- The values exceed the limits of a choice.
+- An earlier import has made variants of the row.
 """
 
 from __future__ import annotations
 
 import re
 from itertools import compress, product
+from math import prod
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -36,7 +45,12 @@ from cartnet.importer.products.options import (
     platform_options,
 )
 from cartnet.importer.rows.text import short_hash, shorten, shorten_uniquely
-from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.details import (
+    CHOICES_MAX,
+    ID_SEPARATOR,
+    TextField,
+    check_choices,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -133,6 +147,54 @@ def stem_of_variant(item_id: str) -> str:
     return item_id.rpartition(ID_SEPARATOR)[0]
 
 
+def fits_text_field(choices: Choices) -> bool:
+    """Return whether an item's text field can offer all combinations of choices."""
+    if prod(map(len, choices.values())) > CHOICES_MAX:
+        return False
+    field = make_text_field(choices, {}, set())
+    try:
+        check_choices(field.choices or ())
+    except ValueError:
+        return False
+    return len(field.label) <= LABEL_CHARACTERS_MAX
+
+
+def make_text_field(
+    choices: Choices, fixed: Mapping[str, str], taken: set[Combination]
+) -> TextField:
+    """Return a required field that lists the combinations which are not taken yet.
+
+    It names only the options that have several values. The parameters are those of
+    :func:`split_item`.
+    """
+    is_open = [len(values) > 1 for values in choices.values()]
+    listed = tuple(
+        " / ".join(compress(values, is_open))
+        for values in product(*choices.values())
+        if _take(dict(zip(choices, values, strict=True)), fixed, taken)
+    )
+    label = " / ".join(compress(choices, is_open))
+    return TextField(label, required=True, choices=listed)
+
+
+def relabel(item: StagedItem, label: str) -> StagedItem:
+    """Return a variant with another label, or with none, and a name to match."""
+    title = item.title or item.group or item.name or ""
+    name = shorten(f"{title} - {label}" if label else title, ITEM_NAME_CHARACTERS_MAX)
+    return replace(item, name=name, option=_shorten_label(label))
+
+
+def _take(
+    options: Mapping[str, str], fixed: Mapping[str, str], taken: set[Combination]
+) -> bool:
+    """Add a combination to ``taken``. Return False if it is there already."""
+    combination = frozenset(options.items())
+    if combination in taken or combination.union(fixed.items()) in taken:
+        return False
+    taken.add(combination)
+    return True
+
+
 def split_item(
     item: StagedItem,
     choices: Choices,
@@ -156,17 +218,13 @@ def split_item(
     ids = _variant_ids(item.item, choices, existing)
     for values, variant_id in ids.items():
         options, label = dict(zip(choices, values, strict=True)), " / ".join(values)
-        combination = frozenset(options.items())
-        if combination in taken or combination.union(fixed.items()) in taken:
+        if not _take(options, fixed, taken):
             continue
-        taken.add(combination)
         yield replace(
-            item,
+            relabel(item, label),
             item=variant_id,
-            name=shorten(f"{title} - {label}", ITEM_NAME_CHARACTERS_MAX),
             group=group,
             title=item.title if item.group else title,
-            option=_shorten_label(label),
             options={**options, **fixed},
             gtin=None,
         )

@@ -62,7 +62,7 @@ _INHERITED_LISTS: Final = (
     "category levels",
     "gallery",
     "taxes",
-    *("text label", "text kind", "text length", "text required"),
+    *("text label", "text kind", "text length", "text required", "text choices"),
 )
 _NOT_ALPHANUMERIC: Final = re.compile(r"[\W_]")
 _STORED_DIGITS_MAX: Final = 15

@@ -166,7 +166,8 @@ def _normalise(item: StagedItem | DescribedItem, name: str) -> str:
         case "extra_categories" | "filter_values":
             return "\n".join(value)
         case "text_field":
-            return f"{value.label}\n{value.max_length}\n{value.required}"
+            parts = value.label, value.max_length, value.required
+            return "\n".join((*map(str, parts), *(value.choices or ())))
         case "scheduled_sale":
             return f"{value.price}\n{value.starts_at}\n{value.ends_at}"
         case "pictures":

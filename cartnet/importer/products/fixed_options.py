@@ -173,6 +173,10 @@ def _list_filter_values(
     return tuple(kept)
 
 
+def is_size_or_colour(name: str) -> bool:
+    return _kind_of(name) is not None
+
+
 @lru_cache(maxsize=256)
 def _kind_of(name: str) -> str | None:
     """Return "size" or "colour" if an option's name means one of them."""

@@ -46,10 +46,11 @@ from cartnet.importer.products.choices import (
     IMPORT_ROW_VARIANTS_MAX,
     IMPORT_SPLIT_VARIANTS_MAX,
     Choices,
+    fits_text_field,
     read_choices,
 )
 from cartnet.importer.products.completion import CHOICES_LEFT_OUT
-from cartnet.importer.products.fixed_options import FixedOptionReader
+from cartnet.importer.products.fixed_options import FixedOptionReader, is_size_or_colour
 from cartnet.importer.products.linked_options import (
     find_copy_names,
     find_linked_names,
@@ -89,8 +90,10 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
     :ivar fixed: the options to add, which change neither the item's name nor its label.
     :ivar linked: the names of the options whose values are Shopify's handles.
     :ivar copies: the names of the linked options whose values lose their copy number.
-    :ivar choices: the choices by which the item is split into variants.
-    :ivar descriptions: the variants' description fields, which do not list the choices.
+    :ivar choices: the choices that the row leaves to the customer.
+    :ivar descriptions: the description fields, without a list of those choices.
+    :ivar can_split: whether the choices may become variants.
+    :ivar prefers_field: whether they should rather become the item's text field.
     """
 
     fixed: dict[str, str] = {}
@@ -98,6 +101,8 @@ class OptionReading(msgspec.Struct, omit_defaults=True):
     copies: list[str] = []
     choices: Choices = {}
     descriptions: dict[str, str | None] = {}
+    can_split: bool = False
+    prefers_field: bool = False
 
     def apply(self, item: StagedItem) -> StagedItem:
         """Return the item with the fixed options, and with readable linked values.
@@ -172,8 +177,16 @@ class OptionReader:
         self, row: ItemRow, item: StagedItem, choices: Choices, fixed: dict[str, str]
     ) -> OptionReading | None:
         count = prod(map(len, choices.values()))
-        if count > 1 and self._can_split(row, item, count, choices):
-            return self._split(row, choices, fixed)
+        if count > 1:
+            obstacle = self._reserve_variants(row, item, count, choices)
+            prefers_field = self._prefers_field(item, choices, obstacle)
+            if prefers_field or obstacle is None:
+                reading = self._read_choices(row, choices, fixed)
+                can_split = obstacle is None
+                return replace(
+                    reading, can_split=can_split, prefers_field=prefers_field
+                )
+            row.row.notes.append(obstacle)
         if choices and count == 1:
             _drop_warning(row.row)
             fixed |= {name: values[0] for name, values in choices.items()}
@@ -188,25 +201,38 @@ class OptionReader:
         copies = find_copy_names(product, options, self._header) if linked else []
         return OptionReading(fixed, linked, copies) if fixed or linked else None
 
-    def _can_split(
+    def _reserve_variants(
         self, row: ItemRow, item: StagedItem, count: int, choices: Choices
-    ) -> bool:
-        """Return whether a row may become ``count`` variants, or else note why not."""
+    ) -> Note | None:
+        """Allow a row ``count`` variants, or else return a note that says why not."""
         cells = "".join(each.text("stock") for each in (row.row, *row.parents[:1]))
         # A stock of 0 may also come from a word such as "OutOfStock".
         if item.stock or (item.stock == 0 and any(map(str.isdigit, cells))):
-            row.row.notes.append(_COUNTED)
-            return False
+            return _COUNTED
         length = len(item.description or "") + len(item.description_markdown or "")
         weight = count * (1 + length // 1_000)
         is_too_many = count > IMPORT_ROW_VARIANTS_MAX or weight > self._variants_left
         if is_too_many or not is_valid(dict.fromkeys(choices, "-"), Options):
-            row.row.notes.append(_TOO_MANY)
-            return False
+            return _TOO_MANY
         self._variants_left -= weight
-        return True
+        return None
 
-    def _split(
+    def _prefers_field(
+        self, item: StagedItem, choices: Choices, obstacle: Note | None
+    ) -> bool:
+        """Return whether a row's choices should become its text field.
+
+        Sizes and colours should rather be variants, which filters find.
+        """
+        if self._header.source != "WooCommerce" or item.text_field:
+            return False
+        names = [name for name, values in choices.items() if len(values) > 1]
+        if obstacle is None and any(map(is_size_or_colour, names)):
+            return False
+        has_valid_names = is_valid(dict.fromkeys(choices, "-"), Options)
+        return has_valid_names and fits_text_field(choices)
+
+    def _read_choices(
         self, row: ItemRow, choices: Choices, fixed: dict[str, str]
     ) -> OptionReading:
         _drop_warning(row.row)

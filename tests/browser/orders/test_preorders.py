@@ -142,7 +142,7 @@ def test_engraved_preorder_from_card_to_erasure(browsers, shop):
     form = open_page(browsers, shop, f"items/{shop.put_item('RING', 'Ring', 4000, 0)}")
     form.get_by_label("Pre-order date", exact=True).fill(DATE)
     form.get_by_label("Expected units").fill("10")
-    form.get_by_label("Label of the text field").fill("Engraving")
+    form.get_by_label("Label of the field").fill("Engraving")
     form.get_by_label("Customers must fill it in").check()
     save_item(form)
     customer = browsers.page()

@@ -137,7 +137,8 @@ overlong name, description, category or option is shortened.
     ``2030-03-05 18:00`` in the shop's time zone, or ``2030-03-05 18:00+01:00``. A time
     that has passed counts as an empty cell.
 :column text_field: The field for a personal text, such as
-    ``label: Name | max_length: 20 | required: yes``.
+    ``label: Name | max_length: 20 | required: yes``, or for a choice, such as
+    ``label: Grind | choices: Whole; Filter | required: yes``.
 :column export_digest: A checksum in an export for editing, by which the import finds
     the cells that you have edited.
 """
@@ -288,7 +289,7 @@ _ROLES_BY_FIELD: Final[dict[Field, str]] = {
     "|titled attribute|features|custom fields",
     "description_markdown": "is markdown",
     "handle": "address",
-    "text_field": "text label|text kind|text length|text required",
+    "text_field": "text label|text kind|text length|text required|text choices",
     "category": "type|tags|category levels",
     "picture": "own picture|gallery|is main picture",
     "visible": "published|status|sellable|listing|members|action",
@@ -323,7 +324,7 @@ LIST_ROLES: Final = frozenset(
         *("attribute name", "attribute value", "attribute visible", "titled attribute"),
         *("option name", "option value", "option list", "titled option"),
         *("option link", "standard attribute"),
-        *("text label", "text kind", "text length", "text required"),
+        *("text label", "text kind", "text length", "text required", "text choices"),
     )
 )
 """The column roles that several columns can share. Their cells form a list."""

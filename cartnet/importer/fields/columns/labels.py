@@ -14,8 +14,9 @@ for other things, so the import is careful with these columns:
   of its row is imported.
 - ``In stock`` is read only as a quantity. Words are left out, and so is a column that
   has nothing but 0 and 1, unless you choose it as the stock.
-- ``Personal text`` holds the text field's label. ``Maximum length`` (by default 500)
-  and ``Customers must fill it in`` count only beside that column.
+- ``Personal text or choice`` holds the field's label. ``Choices`` (separated by
+  semicolons), ``Maximum length`` (by default 500) and ``Customers must fill it in``
+  count only beside that column.
 - To another platform's export, you can add only the pre-order date, the personal text
   and ``Variant position`` in this way.
 
@@ -40,7 +41,8 @@ NAME_LABEL: Final = "name in carts and orders"
 
 _TITLES_IN_ANY_FILE: Final = {
     "preorder_date": "pre ?order date",
-    "text label": "personal text|(label of the )?text field",
+    "text label": "personal text( or choice)?|text field|label of the (text )?field",
+    "text choices": "choices",
     "text length": "maximum length",
     "text required": "customers must fill it in",
     "variant_position": "variant position",
@@ -99,6 +101,6 @@ def find_optional_columns(
             if re.fullmatch(pattern, name) and not is_question:
                 found.setdefault(role, [at])
     if "text label" not in found:
-        found.pop("text length", None)
-        found.pop("text required", None)
+        for role in ("text choices", "text length", "text required"):
+            found.pop(role, None)
     return found

@@ -19,7 +19,13 @@ from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import parse_options
 from cartnet.importer.products.prices.sale_dates import parse_exact_time, possible_dates
 from cartnet.importer.rows.text import quoted, shorten
-from cartnet.shop.catalogue.details import TEXT_CHARACTERS_MAX, TextField
+from cartnet.shop.catalogue.details import (
+    CHOICES_BYTES_MAX,
+    CHOICES_MAX,
+    TEXT_CHARACTERS_MAX,
+    TextField,
+    check_choices,
+)
 
 if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
@@ -107,6 +113,14 @@ def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | Non
     label = labels[usable[0]]
     with suppress(ValueError, msgspec.ValidationError):
         return _parse_text_field(label)  # The cell may be in the export's notation.
+    try:
+        choices = _parse_choices(
+            row.numbered("text choices", header).get(usable[0], "")
+        )
+    except ValueError as error:
+        text = f"The choices of these items were left out ({error})"
+        row.note(text, is_warning=True)
+        return None
     length = row.numbered("text length", header).get(usable[0], "")
     digits = re.fullmatch(r"0*([1-9][0-9]{0,8})([.,]0+)?", length)
     required = yes_or_no(row.numbered("text required", header).get(usable[0], "no"))
@@ -116,7 +130,7 @@ def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | Non
         text = "Check the personal text of these items, as its settings were not valid"
         row.note(text, is_warning=True)
     label = shorten(plain_line(label), LABEL_CHARACTERS_MAX)
-    return TextField(label, min(limit, TEXT_CHARACTERS_MAX), bool(required))
+    return TextField(label, min(limit, TEXT_CHARACTERS_MAX), bool(required), choices)
 
 
 def _date_cell(row: ProductRow) -> str:
@@ -137,10 +151,20 @@ def _parse_date(text: str) -> str:
 def _parse_text_field(text: str) -> TextField:
     """Parse a cell such as ``label: Name | max_length: 20 | required: yes``."""
     parts = {name.lower(): value for name, value in parse_options(text).items()}
-    if parts and not (parts.get("label") and "max_length" in parts):
+    choices = _parse_choices(parts.pop("choices", ""))
+    if text and not (parts.get("label") and (choices or "max_length" in parts)):
         raise ValueError("the label or the length is missing")
     required = yes_or_no(parts.get("required", "no"))
-    return msgspec.convert({**parts, "required": required}, TextField, strict=False)
+    field = msgspec.convert({**parts, "required": required}, TextField, strict=False)
+    return msgspec.structs.replace(field, choices=choices)
+
+
+def _parse_choices(text: str) -> tuple[str, ...] | msgspec.UnsetType:
+    """Parse a list such as ``Whole; Filter``, or one with a value on each line."""
+    values = (each.strip() for each in re.split("[;\n]", text))
+    choices = tuple(dict.fromkeys(filter(None, values)))
+    check_choices(choices)
+    return choices or msgspec.UNSET
 
 
 _PARSERS: Final[dict[str, tuple[Callable[[str], object], str]]] = {
@@ -149,7 +173,8 @@ _PARSERS: Final[dict[str, tuple[Callable[[str], object], str]]] = {
         _parse_text_field,
         f"like label: Name | max_length: 20 | required: yes (with a label of at most"
         f" {LABEL_CHARACTERS_MAX} characters, and a length up to"
-        f" {TEXT_CHARACTERS_MAX})",
+        f" {TEXT_CHARACTERS_MAX}), or like label: Grind | choices: Whole; Filter (with"
+        f" up to {CHOICES_MAX} values of {CHOICES_BYTES_MAX} bytes together)",
     ),
     "variant_position": (lambda text: int(text or 0), "a whole number"),
 }

@@ -114,7 +114,7 @@ function parseLines(text, maxLength) {
     : [null, `at most ${formatInteger(maxLength)} characters`];
 }
 
-function oneLine(text) {
+export function oneLine(text) {
   return text.replace(/[\s\p{Cc}]+/gu, " ").trim();
 }
 

@@ -111,6 +111,10 @@ const ENCODERS = {
     isMarkdown ? { description_markdown: text } : { description: text },
   pictures: (pictures, item) =>
     pictures.length > 1 || item.pictures ? { pictures } : { picture: pictures[0] ?? "" },
+  // The shop keeps an item's choices unless it is sent an empty list.
+  text_field: (field, item) => ({
+    text_field: field.label && item.text_field?.choices ? { choices: [], ...field } : field,
+  }),
   options: (pairs, item) => {
     const [name, value = ""] = pairs[0] ?? [];
     if (name) return { options: Object.fromEntries(pairs) };

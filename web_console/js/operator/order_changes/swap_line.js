@@ -6,7 +6,7 @@ import { formatInteger, formatMoney } from "../../lib/format.js";
 import { findWhile, getItems, isTracked } from "../items/item_api.js";
 import { describeItem, itemSearch, stockWords } from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
-import { LineTexts } from "../personal_text/line_texts.js";
+import { carriedTexts, LineTexts } from "../personal_text/line_texts.js";
 import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { integerField, reportEdit } from "../widgets/fields.js";
 import { attempt } from "../widgets/requests.js";
@@ -121,15 +121,19 @@ export class SwapLine {
   }
 
   #choose(/** @type {Item} */ item) {
-    const { texts } = this.line;
-    const entered = this.#texts?.texts;
+    const { texts = [], choice_label: choiceLabel } = this.line;
+    const { text_field: field } = item;
+    const ordered = carriedTexts(texts, Boolean(choiceLabel), field);
+    const hadChoices = Boolean(this.to?.text_field?.choices);
+    const entered = carriedTexts(this.#texts?.texts ?? [], hadChoices, field);
     this.to = item;
-    this.#texts = item.text_field ? new LineTexts(item, this.quantity) : null;
-    const carried = entered?.length ? entered : texts;
-    if (carried) this.#texts?.showValue(carried);
-    const dropped =
-      texts && warningNotice("The personal text is dropped", "The new item takes no text.");
-    setChildren(this.#textArea, this.#texts?.element ?? dropped);
+    this.#texts = field ? new LineTexts(item, this.quantity) : null;
+    const carried = entered.length > 0 ? entered : ordered;
+    if (carried.length > 0) this.#texts?.showValue(carried);
+    const dropped = choiceLabel
+      ? warningNotice("A choice is dropped", "The new item does not offer it.")
+      : warningNotice("The personal text is dropped", "The new item takes no text.");
+    setChildren(this.#textArea, ordered.length < texts.length && dropped, this.#texts?.element);
     this.#onQuantity();
   }
 

@@ -137,7 +137,7 @@ export function describeChange(before, after) {
   const units = ({ lines }) => JSON.stringify(lines.map(({ item, quantity }) => [item, quantity]));
   if (units(after) !== units(before)) return "has other items now";
   const texts = ({ lines }) => JSON.stringify(lines.map((line) => line.texts));
-  if (texts(after) !== texts(before)) return "has a new personal text";
+  if (texts(after) !== texts(before)) return "has a new personal text or choice";
   if (owesRefund(after) === owesRefund(before)) return null;
   return owesRefund(after) ? "now needs a refund" : "has already been refunded";
 }

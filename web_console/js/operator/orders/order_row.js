@@ -3,6 +3,7 @@
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { thumbnail } from "../items/thumbnails.js";
+import { storedLabel } from "../personal_text/line_texts.js";
 import { displayName, orderName, statusBadges } from "./order_labels.js";
 import { holdsOf } from "./shipping_holds.js";
 
@@ -11,7 +12,7 @@ const THUMBNAILS_MAX = 3;
 /** Create the badges that tell the packer what is special about an order. */
 function packingBadges({ lines, staff_entry: entry, exchange_problem: problem }) {
   const labels = [
-    lines.some(({ texts }) => texts) && "Personal text",
+    ...new Set(lines.filter(({ texts }) => texts).map(storedLabel)),
     entry?.returned && !problem && "Exchange", // Otherwise the status says "Unsettled exchange".
     entry?.replaces && "Replacement",
   ];

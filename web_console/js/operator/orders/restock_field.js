@@ -9,7 +9,7 @@ import { Refundable } from "./refund_amounts.js";
 const SPLIT_ADVICE =
   " It applies to all of these items. To restock only some, refund those first, on their own.";
 
-/** The checkbox. It starts unticked for items that have a personal text. */
+/** The checkbox. It starts unticked for items that have a personal text or a choice. */
 export class RestockField extends CheckboxField {
   #isTouched = false;
   #canRefundSome;
@@ -47,9 +47,10 @@ export class RestockField extends CheckboxField {
    */
   #suggest({ delivery }, lines, advice) {
     // An item has probably not been personalised until its order is packed.
-    const personal = (delivery ?? "open") !== "open" && lines.find(({ texts }) => texts);
+    const personal = (delivery ?? "open") === "open" ? null : lines.find(({ texts }) => texts);
+    const reason = personal?.choice_label ? "may have been made to order" : "has a personal text";
     const hint = personal
-      ? `This starts unticked because ${isolateText(personal.name)} has a personal text.`
+      ? `This starts unticked because ${isolateText(personal.name)} ${reason}.`
       : "Untick this if the items cannot be sold again.";
     setText(this.element.querySelector(".hint"), hint + advice);
     if (!this.#isTouched) this.showValue(!personal);

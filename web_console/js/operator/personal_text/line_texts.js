@@ -1,24 +1,27 @@
 // @ts-check
-// Shows and edits the personal texts of an order's line.
+// Shows and edits the personal texts or the choices of an order's line.
 
 import { QUANTITY_MAX, TEXT_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
 import { gettext } from "../../lib/i18n.js";
 import { getItems } from "../items/item_api.js";
-import { FieldGroup, FieldList, integerField } from "../widgets/fields.js";
+import { FieldGroup, FieldList, integerField, SelectField } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 
 /**
- * Create a label such as "Engraving" for each line with texts, by item. An order does not store
- * these labels, so each says "Personal text" until its item has been fetched in the background.
- * @param {Pick<Api.ShownLine, "item" | "texts">[]} lines
+ * Create a label such as "Engraving" for each line with texts, by item. An order stores only a
+ * choice's label, so any other says "Personal text" until its item has been fetched.
+ * @param {Pick<Api.ShownLine, "item" | "texts" | "choice_label">[]} lines
  * @param {{ hasPermission(name: string): boolean }} account
  */
 export function createTextLabels(lines, account) {
-  const ids = lines.filter(({ texts }) => texts).map(({ item }) => item);
-  const labels = new Map(ids.map((id) => [id, h("p", { class: "text-label" }, "Personal text")]));
+  const personal = lines.filter(({ texts }) => texts);
+  const labels = new Map(
+    personal.map((line) => [line.item, h("p", { class: "text-label" }, storedLabel(line))]),
+  );
+  const ids = personal.filter((line) => !line.choice_label).map(({ item }) => item);
   attempt(async () => {
     const items = await getItems(ids, account.hasPermission("catalogue"));
     for (const [id, { text_field: field }] of items)
@@ -27,19 +30,37 @@ export function createTextLabels(lines, account) {
   return labels;
 }
 
+/** Return the label of a line's texts, as far as the order knows it. */
+export function storedLabel(/** @type {Pick<Api.ShownLine, "choice_label">} */ line) {
+  return line.choice_label ?? "Personal text";
+}
+
+/**
+ * Return the texts that can pass to another item. A choice must be listed there, and never becomes
+ * a personal text.
+ * @param {Api.LineText[]} texts @param {boolean} areChoices @param {Api.Item["text_field"]} field
+ */
+export function carriedTexts(texts, areChoices, field) {
+  const choices = field?.choices;
+  if (choices) return texts.filter(({ text }) => choices.includes(text));
+  return field && !areChoices ? texts : [];
+}
+
 /**
  * Create the list of a line's texts. A refund names no text, so a partial one adds a warning.
- * @param {Pick<Api.ShownLine, "texts" | "quantity">} line
+ * @param {Pick<Api.ShownLine, "texts" | "quantity" | "choice_label">} line
  * @param {boolean} isPartlyRefunded
  * @param {number} linesMax a text with more lines becomes one paragraph, with marks for its breaks
  */
-export function textList({ texts, quantity: units }, isPartlyRefunded, linesMax = Infinity) {
+export function textList(line, isPartlyRefunded, linesMax = Infinity) {
+  const { texts, quantity: units } = line;
   if (!texts?.length) return null;
   const rows = texts.map(({ text, quantity }) =>
     h("li", {}, `${formatInteger(quantity)} ×`, h("bdi", {}, markLineBreaks(text, linesMax))),
   );
   const plain = texts.reduce((rest, { quantity }) => rest - quantity, units);
-  if (plain > 0) rows.push(h("li", {}, `${formatInteger(plain)} × ${gettext("No text")}`));
+  const none = line.choice_label ? gettext("No choice") : gettext("No text");
+  if (plain > 0) rows.push(h("li", {}, `${formatInteger(plain)} × ${none}`));
   return [
     h("ul", { class: "personal-texts" }, rows),
     isPartlyRefunded &&
@@ -61,6 +82,21 @@ class ExactTextField extends TextField {
   }
 }
 
+/** Create the field for one text. A menu of choices also shows a value that is not listed. */
+function createEntryField(
+  /** @type {Api.Item["text_field"]} */ field,
+  /** @type {(typed: string) => string | false} */ check,
+) {
+  const verb = field?.required ? "must" : "can";
+  if (field?.choices) {
+    const choices = [[undefined, "No choice"], ...field.choices.map((each) => [each, each])];
+    const hint = `Customers ${verb} choose one.`;
+    return new SelectField("text", field.label, choices, { hint, check });
+  }
+  const hint = field && `Customers ${verb} enter a text, of up to ${field.max_length} characters.`;
+  return new ExactTextField("text", field?.label ?? "Personal text", { lines: 2, hint, check });
+}
+
 /** The texts of a line that staff enter. The item's own rules bind only customers. */
 export class LineTexts extends FieldList {
   /**
@@ -68,19 +104,14 @@ export class LineTexts extends FieldList {
    * @param {{ value: number }} units the field with the line's quantity
    */
   constructor({ text_field: field }, units) {
+    const noun = field?.choices ? "choice" : "text";
     const checkLength = (/** @type {string} */ text) =>
       [...text].length > TEXT_CHARACTERS_MAX && `Enter at most ${TEXT_CHARACTERS_MAX} characters.`;
     const checkUnits = () =>
       this.texts.reduce((sum, { quantity }) => sum + quantity, 0) > units.value &&
-      "There are more texts than units. Remove a text, or change the numbers.";
+      `There are more ${noun}s than units. Remove a ${noun}, or change the numbers.`;
     const createRow = (/** @type {HTMLElement} */ removeButton) => {
-      const text = new ExactTextField("text", field?.label ?? "Personal text", {
-        lines: 2,
-        hint:
-          field &&
-          `Customers ${field.required ? "must" : "can"} enter a text, of up to ${field.max_length} characters.`,
-        check: (/** @type {string} */ typed) => checkLength(typed) || checkUnits(),
-      });
+      const text = createEntryField(field, (typed) => checkLength(typed) || checkUnits());
       const count = integerField("quantity", "Units", {
         min: 1,
         max: QUANTITY_MAX,
@@ -90,8 +121,8 @@ export class LineTexts extends FieldList {
     };
     const newValue = () => ({ quantity: 1 });
     super("texts", {
-      addLabel: "Add a text",
-      removeLabel: "Remove this text",
+      addLabel: `Add a ${noun}`,
+      removeLabel: `Remove this ${noun}`,
       createRow,
       newValue,
     });

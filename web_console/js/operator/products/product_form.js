@@ -81,7 +81,7 @@ export class ProductForm {
           place(shared.categories),
           place(shared.brand),
         ),
-        titledCard("Personal text", place(shared.textField)),
+        titledCard("Personal text or choice", place(shared.textField)),
         card("Filters", place(shared.filterValues)),
       ),
     ];

@@ -126,7 +126,7 @@ function createParts(id, { choices, required, max_length: maxLength }) {
 
 /** Return the parts of a box, after adding an error message. */
 function adoptParts(/** @type {string} */ id, /** @type {HTMLElement} */ element) {
-  const [label, control, counter] = element.children;
+  const [label, control, counter] = /** @type {HTMLElement[]} */ ([...element.children]);
   const error = errorMessage(`${id}-error`, control);
   element.append(error.element);
   setAttribute(control, "aria-describedby", `${counter?.id ?? ""} ${error.element.id}`.trim());
@@ -135,7 +135,8 @@ function adoptParts(/** @type {string} */ id, /** @type {HTMLElement} */ element
 
 /** @type {(control: HTMLElement) => string} */
 function readControl(control) {
-  if (!control.matches("textarea")) return control.querySelector(":checked")?.value ?? "";
+  if (!control.matches("textarea"))
+    return control.querySelector(":checked")?.getAttribute("value") ?? "";
   // The server accepts no control characters except newlines, and drops an invisible text.
   return control.value
     .replace(/(?!\n)\p{Cc}/gu, " ")

@@ -8,7 +8,12 @@ import { h, setChildren } from "../../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../../lib/format.js";
 import { itemSearch, stockSuffix } from "../../items/item_picker.js";
 import { variantName } from "../../items/item_values.js";
-import { createTextLabels, LineTexts, textList } from "../../personal_text/line_texts.js";
+import {
+  carriedTexts,
+  createTextLabels,
+  LineTexts,
+  textList,
+} from "../../personal_text/line_texts.js";
 import { warningNotice } from "../../widgets/error_notice.js";
 import { areValid, integerField, SelectField } from "../../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../../widgets/form_dialog.js";
@@ -43,7 +48,7 @@ import { isShippingRefusal, isUnfit, shippingWarnings } from "./exchange_shippin
 
 /**
  * @typedef {Pick<Api.ShownLine, "item" | "name">} NamedItem
- * @typedef {() => Api.LineText[]} ReturnedTexts reads the texts of the lines that are returned
+ * @typedef {(field: Api.Item["text_field"]) => Api.LineText[]} ReturnedTexts reads the texts of the lines that are returned
  */
 
 /** A list of items, each with a field for its number of units. */
@@ -77,11 +82,12 @@ class UnitList {
     if (!line || line.texts) return;
     line.texts = new LineTexts(item, line.field);
     const onclick = () => {
-      const found = returnedTexts?.() ?? [];
+      const found = returnedTexts?.(item.text_field) ?? [];
       const quantity = line.field.value || 1;
       line.texts?.showValue(found.length > 1 ? found : [{ text: found[0]?.text, quantity }]);
     };
-    const copy = h("button", { type: "button", class: "button", onclick }, "Use the returned text");
+    const label = `Use the returned ${item.text_field?.choices ? "choice" : "text"}`;
+    const copy = h("button", { type: "button", class: "button", onclick }, label);
     if (returnedTexts) line.texts.buttons.append(copy);
     this.element.append(line.texts.element);
   }
@@ -118,10 +124,10 @@ export function openExchangeDialog(order, context) {
       returned.element.append(h("div", {}, labels.get(line.item), textList(line, false)));
   }
   const personal = order.lines.filter((line) => line.texts);
-  const returnedTexts = () =>
+  const returnedTexts = (/** @type {Api.Item["text_field"]} */ field) =>
     personal
       .filter((line) => returned.units.some(({ item }) => item === line.item))
-      .flatMap((line) => line.texts ?? []);
+      .flatMap((line) => carriedTexts(line.texts ?? [], Boolean(line.choice_label), field));
   const search = productSearch(wanted, personal.length > 0 ? returnedTexts : null, context);
   const group = (/** @type {string} */ title, /** @type {unknown[]} */ ...content) =>
     h(

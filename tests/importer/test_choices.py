@@ -1,0 +1,282 @@
+"""Choices that share one stock, from WooCommerce's attributes and from a column."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.importer.products.edits import make_digest
+from cartnet.importer.writer import CsvExport
+from cartnet.shop.catalogue.details import CHOICES_MAX, TextField
+from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
+from tests.importer.files import csv_text, parse, read
+from tests.importer.importing_shop import ImportingShop
+
+pytestmark = pytest.mark.standard
+
+GRINDS = ("Whole beans", "Espresso", "Filter", "French press")
+GRIND = TextField("Grind", required=True, choices=GRINDS)
+WEIGHTS = ("250 g", "500 g", "1 kg")
+TITLES = [
+    *("ID", "Type", "SKU", "Name", "Published", "Regular price", "Stock", "In stock?"),
+    "Parent",
+    *(f"Attribute {n} {part}" for n in (1, 2, 3) for part in ("name", "value(s)")),
+]
+
+
+def product(sku, **attributes):
+    cells = [
+        c for name, values in attributes.items() for c in (name, ", ".join(values))
+    ]
+    return ["variable", sku, f"Coffee {sku}", "1", "", "", "1", "", *cells]
+
+
+def variation(sku, stock="", **attributes):
+    parent = sku.partition("-")[0]
+    cells = [cell for pair in attributes.items() for cell in pair]
+    name = f"Coffee {parent}"
+    return ["variation", sku, name, "1", "9.00", stock, "1", parent, *cells]
+
+
+def woocommerce(*rows):
+    numbered = ([str(n), *row] for n, row in enumerate(rows, 70))
+    padded = (row + [""] * (len(TITLES) - len(row)) for row in numbered)
+    return csv_text([TITLES, *padded])
+
+
+def roastery(coffees=1, stock="7", grinds=GRINDS):
+    rows = []
+    for n in range(coffees):
+        rows.append(product(f"C{n}", Weight=WEIGHTS, Grind=grinds))
+        rows += (
+            variation(f"C{n}-{at}", stock, Weight=weight, Grind="")
+            for at, weight in enumerate(WEIGHTS)
+        )
+    return woocommerce(*rows)
+
+
+def column(cell):
+    return csv_text(
+        [["id", "name", "price", "text_field"], ["A", "Beans", "9.00", cell]]
+    )
+
+
+@pytest.fixture
+def shop():
+    shop = ImportingShop()
+    yield shop
+    shop.stop()
+
+
+def fields(shop):
+    return {item.id: item.text_field for item in shop.items.values()}
+
+
+def warnings(report):
+    found = (each.text for each in report.notices if each.warning)
+    return "\n".join(text for text in found if "no slugs" not in text)
+
+
+def export_for_editing(shop):
+    page = DescribedItems(tuple(shop.items.values()), None)
+    return CsvExport(2, for_editing=True).format(page)
+
+
+def test_roastery_keeps_its_counted_items_and_their_grinds(shop):
+    report = shop.import_text(roastery(40))
+
+    items = shop.items
+    assert len(items) == 120
+    assert {(i.stock, i.track_stock, i.text_field) for i in items.values()} == {
+        (7, True, GRIND)
+    }
+    assert items["C3-2"].options == {"Weight": "1 kg"}
+    assert not warnings(report)
+
+    again = shop.import_text(roastery(40))
+
+    assert (again.added, again.changed, again.unchanged) == (0, 0, 120)
+    assert shop.items == items
+    assert not warnings(again)
+
+
+def test_uncounted_grinds_are_no_variants_either(shop):
+    shop.import_text(roastery(stock=""))
+
+    assert fields(shop) == dict.fromkeys(("C0-0", "C0-1", "C0-2"), GRIND)
+
+
+@pytest.mark.parametrize("stock", ["7", ""])
+def test_items_of_an_earlier_import_gain_their_grinds(shop, stock):
+    shop.import_as_before(roastery(stock=stock))
+
+    first, second = (shop.import_text(roastery(stock=stock)) for _ in range(2))
+
+    assert list(fields(shop).values()) == [GRIND] * 3
+    assert (first.changed, second.changed, warnings(first)) == (3, 0, "")
+
+
+def test_later_export_changes_the_list(shop):
+    shop.import_text(roastery())
+
+    shop.import_text(roastery(grinds=GRINDS[:2]))
+
+    assert shop.items["C0-0"].text_field.choices == GRINDS[:2]
+
+
+@pytest.mark.parametrize("stock", ["7", ""])
+def test_row_that_was_split_keeps_its_variants(shop, stock):
+    # A value with a semicolon does not fit into a list.
+    shop.import_text(roastery(stock="", grinds=(*GRINDS, "A;B")))
+    before = fields(shop)
+
+    shop.import_text(roastery(stock=stock))
+
+    assert len(before) == 15
+    assert fields(shop) == before == dict.fromkeys(before)
+
+
+def test_too_many_values_are_reported(shop):
+    report = shop.import_text(
+        roastery(grinds=[f"G{n}" for n in range(CHOICES_MAX + 1)])
+    )
+
+    assert list(fields(shop).values()) == [None] * 3
+    assert "cannot choose" in warnings(report)
+
+
+def test_counted_size_leaves_out_the_size_that_has_its_own_row(shop):
+    shop.import_text(
+        woocommerce(
+            product("P", Colour=("Red", "Blue"), Size=("S", "M", "XL")),
+            variation("P-RED", "4", Colour="Red", Size=""),
+            variation("P-XL", "2", Colour="Red", Size="XL"),
+        )
+    )
+
+    sizes = TextField("Size", required=True, choices=("S", "M"))
+    assert fields(shop) == {"P-RED": sizes, "P-XL": None}
+
+
+def test_variation_without_options_is_labelled_with_its_values(shop):
+    shop.import_text(
+        woocommerce(
+            product("P", Grind=("Whole", "Fine", "Pods")),
+            variation("P-ANY", "4", Grind=""),
+            variation("P-PODS", "2", Grind="Pods"),
+        )
+    )
+
+    assert [each.option for each in shop.items.values()] == ["Whole, Fine", "Pods"]
+
+
+def test_several_attributes_are_combined(shop):
+    shop.import_text(
+        woocommerce(
+            product("P", Grind=("Whole", "Fine"), Roast=("Light", "Dark"), Bag=["Tin"]),
+            variation("P-ALL", "4", Grind="", Roast="", Bag=""),
+        )
+    )
+
+    (item,) = shop.items.values()
+    assert (item.text_field.label, item.options) == ("Grind / Roast", {"Bag": "Tin"})
+    assert item.text_field.choices == (
+        *("Whole / Light", "Whole / Dark", "Fine / Light", "Fine / Dark"),
+    )
+
+
+def test_second_variation_for_the_same_values_is_left_out(shop):
+    text = woocommerce(
+        product("P", Grind=GRINDS),
+        *(variation(sku, "4", Grind="") for sku in ("P-A", "P-B")),
+    )
+
+    reports = [shop.import_text(text) for _ in range(2)]
+
+    assert fields(shop) == {"P-A": GRIND}
+    assert (shop.items["P-A"].name, shop.items["P-A"].option) == ("Coffee P", None)
+    assert all("same choices" in warnings(each) for each in reports)
+
+
+@pytest.mark.parametrize("choices", [[], ["Red", "Gold"]])
+def test_owners_own_field_is_never_replaced(shop, choices):
+    shop.import_text(roastery())
+    own = {"label": "Ribbon", "choices": choices}
+    shop.ask("change_item", shop.operator, item="C0-0", text_field=own)
+    before = shop.items
+
+    report = shop.import_text(roastery())
+
+    assert shop.items == before
+    assert "the shop keeps its own" in warnings(report)
+
+
+def test_shop_that_is_being_upgraded_gets_no_lists():
+    counted, uncounted = (read(roastery(stock=each)) for each in ("7", ""))
+    for plan in (counted, uncounted):
+        query, _ = plan.begin_comparison(
+            replace=False, dry_run=False, can_schedule=False
+        )
+        while query is not None:
+            query = plan.compare_page(b'{"items": [], "next": null}')
+
+    assert [plan.summary().counts.added for plan in (counted, uncounted)] == [3, 12]
+    assert "being upgraded" in warnings(counted.report(""))
+
+
+def test_column_needs_no_length_beside_choices(shop):
+    shop.import_text(column("label: Grind | choices: Whole;Filter ; | required: yes"))
+
+    expected = TextField("Grind", required=True, choices=("Whole", "Filter"))
+    assert fields(shop) == {"A": expected}
+
+
+@pytest.mark.parametrize(
+    "cell",
+    ["choices: A; B", "label: G | choices: ;", f"label: G | choices: {'x' * 101}"],
+)
+def test_invalid_choices_are_an_error(cell):
+    assert parse(column(cell)).errors.count == 1
+
+
+def test_only_a_file_that_could_list_choices_removes_them(shop):
+    shop.import_text(column("label: Grind | choices: Whole; Filter"))
+
+    kept = shop.import_text("SKU,Personal text\nA,Grind\n")
+    removed, again = (
+        shop.import_text(column("label: G | max_length: 9")) for _ in "12"
+    )
+
+    assert (kept.changed, removed.changed, again.changed) == (0, 1, 0)
+    assert fields(shop) == {"A": TextField("G", 9)}
+
+
+def test_export_round_trips(shop):
+    shop.import_text(roastery())
+    odd = {"label": "Brew", "choices": ["1:2 | strong", "a\\b", '=“x”,  "y"\u00a0z']}
+    shop.ask("change_item", shop.operator, item="C0-0", text_field=odd)
+    before, exported = shop.items, shop.export()
+
+    assert shop.import_text(exported).changed == 0
+    shop.import_text("id,name,price\nown,Own,1.00\n", replace=True)
+    shop.import_text(exported, replace=True)
+
+    assert shop.items == before
+
+
+def test_edited_export_changes_only_the_edited_list(shop):
+    shop.import_text(roastery())
+    exported = export_for_editing(shop)
+    newer = {"label": "Grind", "choices": ["Moka"]}
+    shop.ask("change_item", shop.operator, item="C0-1", text_field=newer)
+
+    shop.import_text(exported.replace(b"; French press", b"", 1))
+
+    lists = [each.choices for each in fields(shop).values()]
+    assert lists == [GRINDS[:3], ("Moka",), GRINDS]
+
+
+def test_digests_of_earlier_exports_stay_valid():
+    item = DescribedItem("RING", "Ring", 900, 3, text_field=TextField("Name", 20, True))
+
+    # Release 0.13.0 has written this digest.
+    assert make_digest(item, None) == "gwhdqfdhAwkzqqvcgBphrwkpntCrwwrftgjZwwctfdqz"
