@@ -23,7 +23,7 @@ from cartnet.shop.books.commands import FinishDocuments
 from cartnet.shop.carts.machine import CartCommand
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue import import_jobs, view
-from cartnet.shop.catalogue.commands import ContinueImport
+from cartnet.shop.catalogue.commands import ChangeItems, ContinueImport
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     ImportedItemRow,
@@ -199,8 +199,7 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
         case Lock.ALL_DISCOUNTS:
             # With checkouts held up, only a drain can change a code. This excludes it.
             # Responses to orders wait for a drain, so skip it if no code can change.
-            is_step = isinstance(command, ContinueImport)
-            if not is_step or import_jobs.next_work(tables, now=0) == "scan":
+            if _may_rewrite_codes(tables, command):
                 backlog.queue_drain(cursor.transaction)
         case Lock.UNMATCHED_PAYMENT:
             key = command.order, command.reference
@@ -235,6 +234,14 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             cursor.execute(_LOCK_VISITS)
         case _:
             assert_never(rows)
+
+
+def _may_rewrite_codes(tables: Tables, command: Command) -> bool:
+    if isinstance(command, ContinueImport):
+        return import_jobs.next_work(tables, now=0) == "scan"
+    if isinstance(command, ChangeItems):
+        return any(change.group is not None for change in command.items)
+    return True
 
 
 def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> None:

@@ -26,6 +26,7 @@ NEWER_CALLS = {
     "catalogue/bulk_changes.py": 6,
     "catalogue/expected_prices.py": 1,
     "catalogue/import_jobs.py": 2,
+    "catalogue/inheritance/offers.py": 1,
     "catalogue/renaming/rename_rules.py": 2,
     "catalogue/renaming/renames.py": 2,
     "catalogue/size.py": 1,

@@ -19,6 +19,7 @@ Read in this order::
     rules.py            changes items and stock in the state machine
     low_stock.py        queues a notice when a sale makes stock run low
     succession.py       follows a product whose variants are removed or regrouped
+    inheritance/        keeps such a product's values, sales and codes
     bulk_changes.py     changes, adds and removes several items in one log entry
     imports.py          stages a small import, and applies it in one log entry
     renaming/           renames a category

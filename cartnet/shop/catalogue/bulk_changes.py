@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import (
     expected_prices,
@@ -17,6 +18,7 @@ from cartnet.shop.catalogue import (
 )
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem, given_fields
+from cartnet.shop.catalogue.inheritance.plan import plan_edit
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
@@ -24,7 +26,6 @@ from cartnet.shop.machines.stored_rejections import stored_rejection
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from cartnet.replication.objects.commands import CommandRejected
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.commands import ChangeItems
     from cartnet.shop.catalogue.details import ItemChange
@@ -66,18 +67,43 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
         after = after.with_change(old, fields.updated(old, change, index))
     if rejection := expected_prices.check(rows, changes):
         return rejection
-    if rejection := check_positions(tables, changes, [row.item for row in removed]):
+    replaced = _group_replaced_items(tables, command, removed)
+    inheritance = plan_edit(tables, [*changes, *replaced], removed, with_details=True)
+    if isinstance(inheritance, CommandRejected):
+        return inheritance
+    all_changes = [*changes, *inheritance.changes]
+    if rejection := check_positions(tables, all_changes, [row.item for row in removed]):
         return rejection
     grows = after.items > before.items or after.length > before.length
     if grows and (rejection := size.check(tables, after)):
         return rejection
-    for row in removed:
-        catalogue.remove(tables, index, row.item)
     app = _app_to_record(tables, command.session)
-    for change in changes:
-        catalogue.put(tables, index, change, skip_size_check=True, app=app)
+    with inheritance.writing(tables, index):
+        for change in replaced:
+            catalogue.put(tables, index, change, skip_size_check=True)
+            rows[change.item] = fields.updated(rows[change.item], change, index)
+        for row in removed:
+            catalogue.remove(tables, index, row.item)
+        for change in changes:
+            catalogue.put(tables, index, change, skip_size_check=True, app=app)
     succession.record_changes(tables, rows.values())
     return None
+
+
+def _group_replaced_items(
+    tables: Tables, command: ChangeItems, removed: Sequence[ItemRow]
+) -> list[StagedItem]:
+    """Return the groups that a command sets on the single items that it removes.
+
+    Nothing else links such an item to the variants that take its place.
+    """
+    groups = {
+        item: each.group for each in command.items for item in each.ids if each.group
+    }
+    ids = [row.item for row in removed if not row.item_group and row.item in groups]
+    if not ids or not succession.passes_on(tables):
+        return []
+    return [StagedItem(item, group=groups[item]) for item in ids]
 
 
 def _check_preorder(

@@ -91,7 +91,7 @@ class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
 
     call = "remove_item"
     key_fields = ("item",)
-    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.CATALOGUE, Lock.ITEM)
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM)
 
     item: str
     by: str | None = None
@@ -129,7 +129,12 @@ class ChangeItems(StaffCommand, frozen=True, tag="change_items"):
 
     call = "change_items"
     key_fields = ("items", "add", "remove")
-    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM)
+    locks = (
+        Lock.SESSION_ACCOUNT,
+        Lock.API_TOKEN,
+        *CHANGES_ANY_ITEM,
+        Lock.ALL_DISCOUNTS,
+    )
 
     items: tuple[SharedChange, ...] = ()
     add: tuple[str, ...] = ()
@@ -171,7 +176,12 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
 
     call = "import_items"
     key_fields = ("batch", "parts", "replace", "check")
-    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, *CHANGES_ANY_ITEM)
+    locks = (
+        Lock.SESSION_ACCOUNT,
+        Lock.API_TOKEN,
+        *CHANGES_ANY_ITEM,
+        Lock.ALL_DISCOUNTS,
+    )
 
     batch: str
     parts: int
@@ -212,7 +222,7 @@ class CommitImport(StaffCommand, frozen=True, tag="commit_import"):
     """Make an import job take effect, provided that it has ``count`` items."""
 
     call = "commit_import"
-    locks = CHANGES_ANY_ITEM
+    locks = (*CHANGES_ANY_ITEM, Lock.ALL_DISCOUNTS)
 
     batch: str
     count: int

@@ -40,6 +40,7 @@ from cartnet.shop.catalogue.commands import (
     StagedItem,
 )
 from cartnet.shop.catalogue.details import DETAILS, ScheduledSale
+from cartnet.shop.catalogue.inheritance.plan import plan_job
 from cartnet.shop.catalogue.renaming import rename_rules, renames
 from cartnet.shop.catalogue.results import ImportStatus, Item
 from cartnet.shop.catalogue.tables import (
@@ -224,7 +225,7 @@ def _add(
     existing = {row.item: row for row in view.get_many(tables, ids)}
     tables.load(DescriptionRow, list(existing))
     rows: dict[str, ImportedItemRow] = {}
-    unchanged = 0
+    unchanged, lists_groups = 0, succession.passes_on(tables)
     for given in changes:
         item, old = given.item, existing.get(given.item)
         change = sale_prices.resolve(tables, old, given)
@@ -237,6 +238,7 @@ def _add(
             encoded,
             change.handle or None,
             int(bool(change.extra_categories)),
+            (change.group or None) if lists_groups else None,
         )
         if staged is not None and _is_resent(tables, staged, row):
             continue
@@ -263,8 +265,8 @@ def _add(
 
 def _is_resent(tables: Tables, staged: ImportedItemRow, row: ImportedItemRow) -> bool:
     """Return whether ``row`` repeats an item that has been staged."""
-    if staged.part != row.part or staged == row:
-        return staged == row
+    if staged.part != row.part or staged.change == row.change:
+        return staged.part == row.part
     # The same item resolves to other prices if a sale has started or ended meanwhile.
     first, second = (
         view.decode_change(each)
@@ -323,7 +325,11 @@ def _commit_once(
         return _was_cancelled(_cancel(tables, job, reason))
     if size.after_job(tables, job).items > CATALOGUE_ITEMS_MAX:
         return size.TOO_MANY_ITEMS
-    return _commit(tables, index, job)
+    inheritance = plan_job(tables, job)
+    if isinstance(inheritance, CommandRejected):
+        return inheritance
+    with inheritance.writing(tables, index):
+        return _commit(tables, index, job)
 
 
 def _commit(tables: Tables, index: int, job: ImportJobRow) -> ImportJobRow:

@@ -19,6 +19,7 @@ from cartnet.shop.catalogue import (
 )
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.inheritance.plan import plan_edit
 from cartnet.shop.catalogue.results import Imported, Staged
 from cartnet.shop.catalogue.tables import ItemRow, StagedItemsRow
 from cartnet.shop.machines.results import NEEDS_VERSION
@@ -84,10 +85,14 @@ def apply(
     if command.replace:
         present = view.page(tables, "", SMALL_CATALOGUE_ITEMS_MAX)
         removed = [each for each in present if each.item not in given]
-    for each in removed:
-        catalogue.remove(tables, index, each.item)
-    for item in items:
-        catalogue.put(tables, index, item, skip_size_check=True)
+    inheritance = plan_edit(tables, items, removed, with_details=False)
+    if isinstance(inheritance, CommandRejected):
+        return inheritance
+    with inheritance.writing(tables, index):
+        for each in removed:
+            catalogue.remove(tables, index, each.item)
+        for item in items:
+            catalogue.put(tables, index, item, skip_size_check=True)
     succession.record_changes(tables, [*existing.values(), *removed])
     revision = view.revision_after_command(tables) if tables.is_shared else index
     outcome = msgspec.structs.replace(outcome, revision=revision)

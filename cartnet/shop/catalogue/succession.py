@@ -26,6 +26,7 @@ from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
+    ImportedItemRow,
     ItemRow,
     OrphanedItemRow,
     ShrunkGroupRow,
@@ -80,14 +81,26 @@ def find_visible_variant(tables: Tables, item: ItemRow) -> ItemRow | None:
 
 
 def list_variants(tables: Tables, name: str) -> list[ItemRow]:
-    """Return a group's items that are not removed, sorted by :func:`rank`.
-
-    During a merge, an item that the import moves into the group may be missing.
-    """
+    """Return a group's items that are not removed, sorted by :func:`rank`."""
     condition = "item_group = ? AND removed = 0 ORDER BY item LIMIT ?"
-    stored = tables.select(ItemRow, condition, name, _VARIANTS_MAX)
-    rows = view.get_many(tables, [row.item for row in stored])
+    ids = {row.item for row in tables.select(ItemRow, condition, name, _VARIANTS_MAX)}
+    catalogue = tables.get(CatalogueRow, 1)
+    if catalogue is not None and catalogue.merged_until is not None:
+        ids.update(list_imported(tables, catalogue.number, name))
+    rows = view.get_many(tables, sorted(ids))
     return sorted((row for row in rows if row.item_group == name), key=rank)
+
+
+def list_imported(tables: Tables, job: int, name: str) -> list[str]:
+    """Return the ids of an import job's unmerged rows that set a given group."""
+    condition = "item_group = ? AND number = ? ORDER BY item LIMIT ?"
+    rows = tables.select(ImportedItemRow, condition, name, job, _VARIANTS_MAX)
+    return [row.item for row in rows]
+
+
+def passes_on(tables: Tables) -> bool:
+    """Return whether a product's values, sales and codes pass to its successor yet."""
+    return old_rules.SUCCESSION.is_available(group.writers_version(tables))
 
 
 def rank(item: ItemRow) -> tuple[bool, int, str]:

@@ -369,6 +369,8 @@ class RenamedCategoryRow(msgspec.Struct, frozen=True, gc=False):
         " WHERE handle IS NOT NULL",
         "import_rows_with_extra_categories ON import_rows"
         " (has_extra_categories, number) WHERE has_extra_categories = 1",
+        "import_rows_by_group ON import_rows (item_group, number, item)"
+        " WHERE item_group IS NOT NULL",
     ),
     cached_max=_ROWS_CACHED_MAX,
 )
@@ -380,6 +382,7 @@ class ImportedItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar handle: The :attr:`ItemRow.handle` that ``change`` sets. It lets a lookup by
         handle find the item before it is merged into the catalogue.
     :ivar has_extra_categories: 1 if ``change`` gives the item extra categories.
+    :ivar item_group: The group that ``change`` sets, for finding a product's variants.
     """
 
     number: int
@@ -388,3 +391,4 @@ class ImportedItemRow(msgspec.Struct, frozen=True, gc=False):
     change: str | None = None
     handle: Annotated[str | None, Since(8)] = None
     has_extra_categories: Annotated[int, Since(9)] = 0
+    item_group: Annotated[str | None, Since(versions.V15)] = None

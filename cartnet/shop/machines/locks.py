@@ -86,7 +86,7 @@ class Lock(IntEnum):
     """Lock the discount code in the command's ``code``."""
 
     ALL_DISCOUNTS = auto()
-    """Lock all codes' counts of uses during a renaming. It must follow ``SETTINGS``."""
+    """Lock all codes' counts of uses, to rewrite them. It must follow ``SETTINGS``."""
 
     UNMATCHED_PAYMENT = auto()
     """Lock the unmatched payment with the command's ``order`` and ``reference``."""

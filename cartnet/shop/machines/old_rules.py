@@ -243,3 +243,6 @@ COUNTED_UNITS: Final = Capability(versions.V15)
 
 REFUND_RESTOCKS: Final = Capability(versions.V15)
 """A full refund in Stripe's dashboard restocks the goods of an unpacked order."""
+
+SUCCESSION: Final = Capability(versions.V15)
+"""A product keeps its values, sales and codes when it loses variants or its group."""
