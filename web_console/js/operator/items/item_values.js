@@ -35,6 +35,7 @@ export function variantName(item) {
 export function formValues(item) {
   const { description = "", description_markdown: markdown, picture } = item;
   return {
+    available_from: 0,
     brand: "",
     compare_at_price: 0,
     filter_values: [],

@@ -101,6 +101,7 @@ export class ItemRow {
     });
     this.name = h("a", { href: itemUrl(id), dir: "auto" });
     this.hidden = h("span", { class: "badge" }, "Hidden");
+    this.waiting = h("span", { class: "badge accent" });
     this.preorder = h("span", { class: "badge accent" }, "Pre-order");
     this.taxWarning = h("span", { class: "badge warn" });
     this.category = h("span", { class: "wrap-anywhere", dir: "auto" });
@@ -146,6 +147,8 @@ export class ItemRow {
             " ",
             this.hidden,
             " ",
+            this.waiting,
+            " ",
             this.preorder,
             " ",
             this.taxWarning,
@@ -171,6 +174,9 @@ export class ItemRow {
     setText(this.options, options.join(" · "));
     this.checkbox.checked = this.selection.has(item);
     this.element.classList.toggle("chosen", this.checkbox.checked);
+    const { available_from: time } = item;
+    this.waiting.hidden = !time;
+    setText(this.waiting, time ? `From ${this.shop.formatDateTime(time)}` : "");
     this.preorder.hidden = !item.preorder_date;
     this.hidden.hidden = !item.hidden;
     this.taxWarning.hidden = !lacksTaxRate(item, this.shop);

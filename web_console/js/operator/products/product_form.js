@@ -78,6 +78,7 @@ export class ProductForm {
         card(
           "Visibility, category and brand",
           h("div", { class: "field" }, this.forSale.element, this.saleNote),
+          place(shared.availableFrom),
           place(shared.categories),
           place(shared.brand),
         ),

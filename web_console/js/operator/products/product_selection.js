@@ -17,6 +17,7 @@ import { changeItems } from "./item_changes.js";
 import { listVariants } from "./product_api.js";
 import {
   AffectedItems,
+  availableFromDialog,
   hideDialog,
   leadDaysDialog,
   moveDialog,
@@ -39,7 +40,7 @@ export class ProductSelection {
    * @param changed called when the selection has changed
    * @param reload called when an action has changed the items
    */
-  constructor(account, changed, reload) {
+  constructor(shop, account, changed, reload) {
     Object.assign(this, { account, changed, reload });
     this.all = h("input", {
       type: "checkbox",
@@ -60,7 +61,8 @@ export class ProductSelection {
       button("Set shipping class …", shippingClassDialog),
       button("Set extra days …", leadDaysDialog),
     ];
-    const rareActions = [this.hideButton, this.showButton, move, ...shipping, remove];
+    const drop = button("Set “Available from” …", (items) => availableFromDialog(items, shop));
+    const rareActions = [this.hideButton, this.showButton, drop, move, ...shipping, remove];
     this.menu = new MoreMenu(rareActions, { label: "More for the selected items", small: true });
     this.tools = h(
       "div",

@@ -15,7 +15,7 @@ export class ProductTable {
 
   constructor(socket, shop, account, drawn, reload) {
     this.drawn = drawn;
-    this.selection = new ProductSelection(account, () => this.#draw(), reload);
+    this.selection = new ProductSelection(shop, account, () => this.#draw(), reload);
     this.live = new LiveItems(socket, () => this.#draw());
     const body = h("tbody", { role: "rowgroup" });
     this.element = h(

@@ -16,6 +16,7 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { describeEffects, movedCategories } from "../arranging/category_moves.js";
 import { redirectEmptiedCategories } from "../arranging/category_redirects.js";
+import { AvailableFromField } from "../items/available_from_field.js";
 import { listCategories } from "../items/item_api.js";
 import { categoryPath } from "../items/item_fields.js";
 import { changesTo, variantName } from "../items/item_values.js";
@@ -106,14 +107,20 @@ export function leadDaysDialog(getItems) {
   return fieldDialog(getItems, leadDaysField("selected"), "Days now");
 }
 
+export function availableFromDialog(getItems, shop) {
+  const field = new AvailableFromField(shop, "selected");
+  const dialog = fieldDialog(getItems, field, "Time now", (time) => shop.formatDateTime(time));
+  return { ...dialog, includesVariants: true };
+}
+
 /** Create a dialog that sets or clears one field of the items. */
-function fieldDialog(getItems, field, heading) {
+function fieldDialog(getItems, field, heading, format = String) {
   return {
     verb: "Change",
     description:
       "Your entry replaces the items' current one. Leave the field empty to remove that.",
     fields: [field],
-    columns: [[heading, (item) => String(item[field.name] ?? "None")]],
+    columns: [[heading, (item) => (item[field.name] ? format(item[field.name]) : "None")]],
     edit: (values) => setAll(getItems(), values),
     outcome: "changed",
   };

@@ -1,6 +1,7 @@
 // The fields of the product form that all variants share.
 
 import { h, setText } from "../../lib/dom.js";
+import { AvailableFromField } from "../items/available_from_field.js";
 import { ItemField, ItemSwitch, readAll, TaxClassField } from "../items/item_fields.js";
 import { commonPictures, formValues, isSame } from "../items/item_values.js";
 import { SeoFields } from "../items/seo_fields.js";
@@ -23,6 +24,7 @@ export class SharedFields {
   constructor(shop) {
     this.title = new ItemField("title", "Title", { check: "name" });
     this.description = new DescriptionField();
+    this.availableFrom = new AvailableFromField(shop);
     this.brand = new ItemField("brand", "Brand", { check: "label" });
     this.categories = new CategoriesField();
     this.pictures = new PicturesField();
@@ -48,6 +50,7 @@ export class SharedFields {
       ...[this.title, this.description, this.brand, this.categories, this.textField],
       ...[this.pictures, this.tracked, this.shipped, this.shippingClass, this.leadDays],
       ...[this.taxClass, this.tax, this.filterValues, this.seo.title, this.seo.description],
+      this.availableFrom,
     ];
     this.notes = new Map(this.fields.map((field) => [field, new DifferenceNote(field)]));
   }
