@@ -1,0 +1,170 @@
+"""A roastery offers grinds, from the product form to the packing slip."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.accessibility import check_accessibility
+from tests.browser.browsers import (
+    UNREPLICATED,
+    ShopHelper,
+    expect_to_fit,
+    open_browsers,
+    violations,
+)
+from tests.browser.german_shop import confirm
+from tests.browser.operator_page import dialog, open_page, save_item, stored
+from tests.browser.order_pages import fetch_order, open_order
+from tests.browser.shops import (
+    BERLIN,
+    EMAIL,
+    GERMANY,
+    fill_address,
+    set_up,
+    shown_order,
+)
+from tests.system.clusters import temporary_cluster
+
+GRINDS = ["Whole", "Filter", "<b>Fine"]
+GRIND = {"label": "Grind", "required": True, "choices": GRINDS}
+MANY = [f"Level {n}" for n in range(7)]
+
+
+@pytest.fixture(scope="module")
+def shop(shop_folders):
+    folder = shop_folders.mktemp("choices") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        cluster.wait_until_upgraded()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            set_up(shop, GERMANY)
+            yield shop
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
+
+
+def click(parent, name):
+    parent.get_by_role("button", name=name).last.click()
+
+
+def set_field(shop, item, **field):
+    shop.operator.call("change_item", {"item": item, "text_field": GRIND | field})
+
+
+def add_bags(shop, name, **fields):
+    for size, field in fields.items():
+        details = {"group": name, "options": {"Size": size}, "text_field": field}
+        shop.put_item(f"{name}-{size}", name, **details)
+
+
+def expect_texts(page, container, texts):
+    expect(page.locator(f"{container} .personal-text bdi")).to_have_text(texts)
+
+
+def test_form_sets_and_removes_the_list(browsers, shop):
+    form = open_page(browsers, shop, f"items/{shop.put_item('DECAF', 'Decaf')}")
+    form.get_by_label("Label of the field").fill("Grind")
+    choices = form.get_by_label("Choices")
+    choices.fill("Whole; Filter")
+    expect(form.get_by_label("Maximum length")).to_be_hidden()
+    click(form, "Save")
+    expect(form.get_by_text("without a semicolon")).to_be_visible()
+    choices.fill(" Whole\n\nFilter\nWhole\n")
+    check_accessibility(form)
+    save_item(form)
+    field = stored(shop, "DECAF")["text_field"]
+    assert (field["choices"], field["required"]) == (["Whole", "Filter"], True)
+
+    choices.fill("")
+    save_item(form)
+
+    assert "choices" not in stored(shop, "DECAF")["text_field"]
+
+
+def test_choice_from_card_to_slip(browsers, shop):
+    shop.put_item("KENYA", "Kenya", text_field=GRIND)
+    page = browsers.page(width=320)
+    page.goto("/")
+    page.get_by_role("link", name="Choose: Kenya").click()
+    click(page, "Add to cart")
+    expect(page.locator("#item-text-error")).to_have_text("Choose one from the list.")
+    for count, grind in enumerate(GRINDS[1:], 1):
+        page.get_by_role("radio", name=grind).check()
+        click(page, "Add to cart")
+        expect_texts(page, "#cart", GRINDS[1 : count + 1])
+    assert violations(page) == []
+
+    set_field(shop, "KENYA", choices=["Whole", "<b>Fine"])
+    page.goto("/#/cart")
+    expect(page.get_by_text("This choice is no longer available.")).to_be_visible()
+    expect(page.locator("#to-checkout")).to_be_disabled()
+    click(page, "Edit: Filter")
+    page.get_by_role("dialog").get_by_role("radio", name="Whole").check()
+    click(page, "Save")
+    page.locator("#to-checkout:not([aria-disabled])").click()
+    page.get_by_label("Email address").fill(EMAIL)
+    fill_address(page, BERLIN)
+    click(page, "Place order for")
+    expect_texts(page, ".receipt", ["Whole", "<b>Fine"])
+    expect(page.locator(".receipt .line-texts .label")).to_have_text("Grind")
+    expect_to_fit(page)
+
+    order = shown_order(page, shop)
+    set_field(shop, "KENYA", label="Renamed", choices=["Whole", "Moka"])
+    console = open_order(browsers, shop, order)
+    expect(console.locator(".text-label, .slip-label")).to_have_text(["Grind"] * 2)
+    click(console, "Correct text")
+    modal = dialog(console, "Correct the text")
+    expect(modal.get_by_label("Renamed").last).to_have_value("<b>Fine")
+    modal.get_by_label("Renamed").first.select_option("Moka")
+    confirm(modal, "Save")
+    texts = fetch_order(shop, order)["lines"][0]["texts"]
+    assert [each["text"] for each in texts] == ["Moka", "<b>Fine"]
+
+
+def test_control_follows_the_variant_and_the_owner(browsers, shop):
+    longer = GRIND | {"choices": [*MANY, "Whole"]}
+    add_bags(shop, "Peru", S=GRIND, M=longer, L={"label": "Grind"})
+    page = browsers.page()
+    page.goto("/items/Peru-S?choose")
+    page.get_by_role("radio", name="Whole").check()
+
+    page.get_by_role("link", name="M", exact=True).click()
+    expect(page.get_by_role("combobox", name="Grind")).to_have_value("Whole")
+    page.get_by_role("link", name="L", exact=True).click()
+    expect(page.get_by_role("textbox", name="Grind")).to_have_value("")
+
+    set_field(shop, "Peru-L", choices=MANY)
+    page.get_by_role("combobox", name="Grind").select_option(MANY[1])
+    set_field(shop, "Peru-L", choices=MANY[:2], required=False)
+    expect(page.get_by_role("radio", name=MANY[1])).to_be_checked()
+    page.get_by_role("radio", name="No choice").check()
+    click(page, "Add to cart")
+    expect(page.locator("#cart .personal-text")).to_have_text("No choice")
+
+
+def test_swap_carries_only_a_listed_choice(browsers, shop):
+    other = GRIND | {"choices": ["Filter"]}
+    add_bags(shop, "Java", S=GRIND, M=GRIND, L=other, XL={"label": "Name"})
+    texts = [{"text": "Whole", "quantity": 1}]
+    lines = [{"item": "Java-S", "quantity": 1, "texts": texts}]
+    order = {"lines": lines, "address": BERLIN, "payment_method": "bank_transfer"}
+    page = open_order(browsers, shop, shop.operator.call("create_order", order))
+    click(page, "Edit order")
+    click(page, re.compile("^Swap an item"))
+    modal = dialog(page, "Swap items")
+
+    for size, label in ("XL", "Name"), ("L", "Grind"):
+        modal.get_by_role("radio", name=f"Java ({size})").check()
+        expect(modal.get_by_label(label, exact=True)).to_have_value("")
+        expect(modal).to_contain_text("A choice is dropped")
+    modal.get_by_role("radio", name="Java (M)").check()
+    confirm(modal, "Swap")
+
+    expect(page.locator(".slip")).to_contain_text(re.compile("Grind.*Whole.*Java-M"))
