@@ -193,6 +193,8 @@ def prior_price(
 
 
 def _as_of(sale: Json, time: int) -> Json:
+    """Return a sale with the names that it had at a time."""
+    sale = next((old for until, old in sale.get("earlier", ()) if time < until), sale)
     excluded = sale.get("excluded", {}).items()
     return {
         **sale,

@@ -168,11 +168,10 @@ def _change_catalogue(
         case ChangeItems():
             return bulk_changes.apply(tables, index, command)
         case RemoveItem():
-            removed = view.get_many(tables, [command.item])
-            if not removed:
+            if find(tables, command.item) is None:
                 return ITEM_UNKNOWN
-            catalogue.remove(tables, index, command.item)
-            succession.record_changes(tables, removed)
+            removal = ChangeItems(None, None, remove=(command.item,))
+            return bulk_changes.apply(tables, index, removal)
         case ChangeStock():
             item = find(tables, command.item)
             if item is None:

@@ -86,7 +86,7 @@ Random simulations leave this code to unit tests and system tests:
   slow clients, and the rule that users cannot see each other's data;
 - the calculation of refunds, tax files, and prior prices over weeks or after clocks
   were set back;
-- hidden items, descriptive item fields, adding and removing items with
+- hidden or split items, descriptive item fields, adding and removing items with
   ``change_items``, text search and damaged search indexes;
 - repairing a ledger that has lost entries;
 - refunds from Stripe's dashboard, idempotency keys that Stripe forgets, refund webhooks

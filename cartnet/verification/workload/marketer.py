@@ -35,7 +35,7 @@ class Marketer(Owner):
         steps = [self._change_settings, self._load_tax_table, self._restrict_code]
         steps += [self._change_welcome_code, self._raise_order_number, self._rename]
         steps += [self._change_sales, self._edit_item, self._write_back] * 2
-        steps.append(self._schedule_drop)
+        steps += [self._schedule_drop, self._regroup, self._regroup]
         while not self.stopping:
             await self.random.choice(steps)()
             await self.pause(self.random.expovariate(1 / self._think_seconds))
@@ -88,6 +88,19 @@ class Marketer(Owner):
         time = 0 if delay is None else int(self._wall()) + delay
         item = self.random.choice(self.scope.items)
         await self._write("change_item", item=item, available_from=time)
+
+    async def _regroup(self) -> None:
+        """Move an item, or all variants of its product, to another group or to none."""
+        read = await self.read_items()
+        if read.outcome != "ok" or not (items := read.response["items"]):
+            return
+        item = self.random.choice(items)
+        ids = [item["id"]]
+        if "group" in item and self.random.random() < 0.7:
+            ids = [each["id"] for each in items if each.get("group") == item["group"]]
+        group = self.random.choice(("", "Shirt", "Cap", "Coat"))
+        done = await self._write("change_items", items=[{"ids": ids, "group": group}])
+        self.tally.reached["items were regrouped"] += done.outcome == "ok"
 
     async def _rename(self) -> None:
         category, other = self.random.sample(offers.CATEGORIES, 2)

@@ -18,6 +18,7 @@ Read in this order::
     inventory_model.py  the reference model of the inventory
     import_model.py     the reference model of the inventory's import jobs
     offers_model.py     the reference model of sales, codes and the tax table
+    succession_model.py the reference model of what a regrouped product keeps
     shard_model.py      the reference model of a shard
     order_model.py      the reference model of a shard's orders
     owners_model.py     the reference model of the owners of those orders

@@ -14,10 +14,12 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.limits import STOCK_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification import price_model
 from cartnet.verification.price_model import Amounts, Json, price_order, round_half_up
+from cartnet.verification.simulator.checks import succession_model
 from cartnet.verification.simulator.checks.import_model import ImportModel
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.offers_model import OffersModel
@@ -197,7 +199,10 @@ class InventoryModel(LogModel):
             if not self.accounts or command.get("replace"):
                 self.accounts["operator"] = command["password_hash"], None
         elif self._initialised and kind not in ("note_ahead", "record_currency"):
+            before = dict(self.offers.items)
             self._dispatch(index, kind, command)
+            if kind in succession_model.COMMANDS and self._version() >= versions.V15:
+                succession_model.pass_on(self.offers, before, kind, self.date)
             if paths := self.imports.follow_rename(self.outcome.cursor):
                 self.offers.swap_categories(*paths)
         shown = {
@@ -419,6 +424,10 @@ class InventoryModel(LogModel):
             return True
         sql = "SELECT minimum_version FROM machine"
         return bool(self.outcome.cursor.execute(sql).fetchone()[0])
+
+    def _version(self) -> int:
+        sql = "SELECT version FROM machine"
+        return int(self.outcome.cursor.execute(sql).fetchone()[0])
 
     def _may_change(self, session: str | None) -> bool:
         if session is None or session in self._sessions:

@@ -124,8 +124,10 @@ class OffersModel:
                     "ends_at": ends_at,
                     "excluded": dict.fromkeys(excluded, 0),
                 }
-            # The workload changes a sale's terms only by naming a renamed category.
-            case "put_sale", _ if command.get("categories") != old.get("categories"):
+            # The workload changes a sale's terms only by repeating outdated names.
+            case "put_sale", _ if any(
+                command.get(kind) != old.get(kind) for kind in SELECTION_FIELDS
+            ):
                 return
             case "put_sale", "running" if command.get("starts_at", 0) <= old[
                 "starts_at"
