@@ -8,7 +8,6 @@ contains a product's handle, an item's id or a category.
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -28,6 +27,7 @@ from cartnet.shop.search.calls import list_categories
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment
+    from cartnet.shop.api.call import BoundCall
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.routing.routes import Routes
 
@@ -75,13 +75,15 @@ class RedirectRoutes:
     async def _list_former_categories(
         self, context: RequestContext
     ) -> FormerCategories:
-        read = partial(
-            send,
-            self._routes.forwarder.inventory.call,
-            stale=context.request.stale,
-            resend=True,
-            deadline=context.deadline,
-        )
+        async def read[T](call: BoundCall[T]) -> T:
+            return await send(
+                self._routes.forwarder.inventory.call,
+                call,
+                stale=context.request.stale,
+                resend=True,
+                deadline=context.deadline,
+            )
+
         try:
             history = await read(calls.GET_CATEGORY_HISTORY())
         except ApiError as error:

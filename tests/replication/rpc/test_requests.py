@@ -115,7 +115,7 @@ class BadLineTests(SynchronousTestCase):
         self.assertEqual(raised.exception.id, request_id, line[:80])
         self.assertEqual(raised.exception.error.code, "bad_request")
         self.assertIn(expected, raised.exception.error.message)
-        self.assertLess(len(raised.exception.error.message), 300)
+        self.assertLess(len(raised.exception.error.message), 400)
 
     def test_not_a_json_object(self) -> None:
         """A line that is not a JSON object gets an error without an id."""

@@ -234,11 +234,13 @@ def test_cell_that_changed_on_both_sides(shop):
     assert shop.column("stock")["mug"] == "9"
 
 
-def test_row_without_its_digest_or_its_item_is_applied_whole(shop):
+def test_row_without_its_digest_is_applied_whole(shop):
     jug, mug = shop.export()
     shop.send("id,stock\nmug,1\n", "replace=true")
     rows = [jug, mug | {"export_digest": jug["export_digest"]}]
     assert "from another row: mug" in shop.send(rows)
+    assert shop.column("stock") == {"mug": "5"}
+    shop.send([jug | {"export_digest": ""}])
     assert shop.column("stock") == {"jug": "5", "mug": "5"}
 
 
