@@ -61,7 +61,7 @@ from cartnet.shop.discounts import machine as discounts_machine
 from cartnet.shop.discounts.handlers import DiscountHandlers
 from cartnet.shop.kept_orders import calls as kept_orders_calls
 from cartnet.shop.kept_orders import rules as kept_orders_rules
-from cartnet.shop.kept_orders.account_routes import AccountChangeRoutes
+from cartnet.shop.kept_orders.account_routes import AccountDeletionRoutes
 from cartnet.shop.kept_orders.handlers import KeptOrderHandlers
 from cartnet.shop.kept_orders.routes import KeptOrderRoutes
 from cartnet.shop.machines import common
@@ -511,7 +511,7 @@ FEATURES: Final = (
         in_shard=lambda s: KeptOrderHandlers(s.dispatcher),
         in_router=lambda r: (
             KeptOrderRoutes(r.routes, r.shard_ids),
-            AccountChangeRoutes(r.routes),
+            AccountDeletionRoutes(r.routes),
         ),
     ),
     Feature(

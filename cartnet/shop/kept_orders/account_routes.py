@@ -39,7 +39,7 @@ class _Unhandled(msgspec.Struct):
     ticket: int
 
 
-class AccountChangeRoutes:
+class AccountDeletionRoutes:
     """Extends ``delete_account`` to all shards of an account."""
 
     def __init__(self, routes: Routes) -> None:
