@@ -54,6 +54,7 @@ export function cartForm(shop, form, id, name, quantity = null) {
     else if (box?.check()) {
       box.setError(box.check());
       box.input.focus();
+      box.element.scrollIntoView({ block: "nearest" }); // The error is below the last radio button.
     } else if (await shop.add(id, count, label, texts)) {
       form.dispatchEvent(new CustomEvent("added", { bubbles: true, detail: { id } }));
       announce(
