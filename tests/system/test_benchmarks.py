@@ -36,8 +36,10 @@ def test_rush_sells_exactly_its_units(layout):
     sizes = "--items 5 --regulars 2 --rush 40 --units 10"
     times = "--warm-up 0 --seconds 1 --rush-seconds 1"
     output = run_benchmark("rush", f"--layout {layout} {sizes} {times}")
-    assert "Exactly 10 units were sold." in output
+    assert "Exactly 10 units were sold, and none early." in output
     assert ("killed the process" in output) == (layout == "replicas")
+    assert "% of pages live within 1 s" in output
+    assert "not_yet_available" not in output
     assert "bad_request" not in output
     assert "shown: file" not in output
 
@@ -47,7 +49,7 @@ def test_rush_resumes_after_its_leader_is_isolated():
     times = "--warm-up 0 --seconds 1 --rush-seconds 2"
     output = run_benchmark("rush", f"--layout replicas --isolate {sizes} {times}")
     assert "isolated it0" in output
-    assert "Exactly 10 units were sold." in output
+    assert "Exactly 10 units were sold, and none early." in output
 
 
 def test_rush_takes_turns_with_a_release():

@@ -2,12 +2,14 @@
 
 Regular guests browse, search, fill carts and buy in a shop with tax and shipping, at
 twenty pages to an order. They never pause, so the first phase finds the capacity.
-In the second phase, further guests open the page of one item, and wait there. In the
-third, they rush to buy one unit each. On replicas, the process of the inventory's
-leader is killed when half the units are sold. With --isolate, that leader is cut off
-instead, so the others must notice its silence. Every page has been viewed once before,
-as in a shop that has been running for a while. The exit status is 1 unless the shop has
-sold exactly the units that it had.
+In the second phase, further guests open the page of an item that is not available yet,
+and wait there. The third begins a second before the item opens. A few impatient guests
+check out again and again from then on. Each of the others rushes to buy one unit once
+her WebSocket has reported the opening. On replicas, the process of the inventory's
+leader is killed when half the units are sold, unless you pass --no-fault. With
+--isolate, that leader is cut off instead, so the others must notice its silence. Every
+page has been viewed once before, as in a shop that has been running for a while. The
+exit status is 1 unless the shop has sold exactly the units that it had, and none early.
 
 Each guest is new, and fetches what Chromium fetches on a phone: pages, scripts, styles,
 pictures and API calls. A page's time is that of its HTML. Guests each hold a WebSocket,
@@ -17,6 +19,9 @@ address for each visit, so all rate limits apply.
 
 With --against, this checkout and another version take turns in each round, and each
 layout gets a table that compares them. Every run starts a new shop.
+
+With --against or --no-websockets, the item is available from the start, because older
+versions have no drops, and pages would not hear of the opening.
 """
 
 from __future__ import annotations
@@ -39,6 +44,7 @@ from tests.benchmark import processes
 from tests.benchmark.figures import Figure, Table
 from tests.benchmark.layouts import LAYOUTS
 from tests.benchmark.rush.browser import Site
+from tests.benchmark.rush.drop import Drop
 from tests.benchmark.rush.guests import Rush, view_every_page, visit_repeatedly
 from tests.benchmark.rush.shop import count_units, prepare
 from tests.benchmark.shop import HERE, pids, source_tree
@@ -54,6 +60,7 @@ class Sale:
 
     :param column: the name of the table's column for the figures.
     :ivar orders: the ids of the orders that the guests of the rush have received.
+    :ivar opening: the Unix time before which no unit may be sold, or 0.
     """
 
     def __init__(
@@ -64,6 +71,7 @@ class Sale:
         column: str,
     ) -> None:
         self.orders: list[str] = []
+        self.opening = 0
         self._cluster, self._options, self._layout = cluster, options, layout
         self._column = column
         self._site = Site(cluster.console_port, has_websockets=options.websockets)
@@ -81,12 +89,18 @@ class Sale:
                 await asyncio.sleep(options.warm_up)
                 with self._phase("before the rush", table):
                     await asyncio.sleep(options.seconds)
-                rush = Rush(site, options.rush)
+                if options.against or not options.websockets:
+                    rush = Rush(site, options.rush)
+                else:
+                    rush = Drop(self._cluster, site, options.rush, options.impatient)
                 with profiling(self._cluster, options.profile):
                     with self._phase("while the guests arrive", table):
                         await asyncio.wait_for(rush.arrive(), RUSH_SECONDS_MAX)
                     with self._phase("during the rush", table):
                         await asyncio.wait_for(self._sell(rush), RUSH_SECONDS_MAX)
+                if isinstance(rush, Drop):
+                    self.opening = rush.opening
+                    table.add("the opening", self._column, rush.figures())
                 for regular in regulars:
                     regular.cancel()
 
@@ -111,8 +125,8 @@ class Sale:
         table.add(title, self._column, [*costs, *tally.figures()])
 
     async def _sell(self, rush: Rush) -> None:
-        is_replicated = self._layout == "replicas"
-        fault = asyncio.create_task(self._remove_leader()) if is_replicated else None
+        has_fault = self._layout == "replicas" and self._options.fault
+        fault = asyncio.create_task(self._remove_leader()) if has_fault else None
         await rush.buy(self._options.rush_seconds, self._on_order)
         if fault is not None and self._halfway.is_set():
             await fault
@@ -164,14 +178,16 @@ def measure(
         gc.freeze()
         asyncio.run(sale.run(storefront, table))
         sold, stock = count_units(cluster)
+    early = sum(order["placed_at"] < sale.opening for order in sold)
     figures = (
         Figure("units in the shop's orders", len(sold)),
+        Figure("units sold early", early),
         Figure("units confirmed to guests", len(sale.orders)),
         Figure("units left", stock),
     )
     table.add("after the rush", column, figures)
-    is_confirmed = sorted(sold) == sorted(sale.orders)
-    return is_confirmed and (len(sold), stock) == (options.units, 0)
+    is_confirmed = sorted(order["id"] for order in sold) == sorted(sale.orders)
+    return is_confirmed and (len(sold), early, stock) == (options.units, 0, 0)
 
 
 def parse() -> argparse.Namespace:
@@ -196,10 +212,12 @@ def parse() -> argparse.Namespace:
         ("--seconds", 15.0, "the length of the first phase"),
         ("--rush", 2_000, "the number of guests in the rush"),
         ("--rush-seconds", 5.0, "the time within which they start to buy"),
+        ("--impatient", 5, "the number of further guests who check out early"),
         ("--units", 100, "the stock of the item that they want"),
     ):
         option(name, type=type(default), default=default, help=f"{meaning} ({default})")
     option("--websockets", action=argparse.BooleanOptionalAction, default=True)
+    option("--no-fault", dest="fault", action="store_false", help="spare the leader")
     option("--isolate", action="store_true", help="cut the leader off, not kill it")
     option("--profile", metavar="FILE", help="sample arrival and rush with py-spy")
     options = parser.parse_args()
@@ -207,6 +225,8 @@ def parse() -> argparse.Namespace:
         parser.error("--repeats, --items, --seconds and --units must be more than 0")
     if options.rush < options.units:
         parser.error("--rush must be at least --units")
+    if options.isolate and not options.fault:
+        parser.error("give only one of --isolate and --no-fault")
     if "postgresql" in options.layout and server.BIN is None:
         parser.error("PostgreSQL is not installed: name the others with --layout")
     if options.profile and (len(options.layout) > 1 or not shutil.which("py-spy")):
@@ -251,7 +271,7 @@ def main() -> None:
     wrong = [run for columns in tables for run in compare(columns, options)]
     if wrong:
         sys.exit(f"The units sold are wrong on: {', '.join(wrong)}.")
-    print(f"Exactly {options.units} units were sold.")
+    print(f"Exactly {options.units} units were sold, and none early.")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ import asyncio
 import itertools
 import random
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from typing import Any, Final
 
@@ -43,6 +43,10 @@ class SoldOut(CallFailed):
     """The shop has too few units of an item in the cart."""
 
 
+class TooEarly(CallFailed):
+    """An item in the cart is not available yet."""
+
+
 class Site:
     """The state that all browsers share."""
 
@@ -66,10 +70,14 @@ def backoff(first: float, most: float) -> Iterator[float]:
 
 
 class LiveUpdates:
-    """A browser's WebSocket and its watches, which it restores after any failure."""
+    """A browser's WebSocket and its watches, which it restores after any failure.
+
+    :ivar on_message: is given each message that is not an error.
+    """
 
     def __init__(self, browser: Browser, site: Site) -> None:
         self._browser, self._site = browser, site
+        self.on_message: Callable[[bytes], None] = lambda _: None
         self._socket: WebSocket | None = None
         self._reconnecting: asyncio.Task[None] | None = None
         self._ids = itertools.count(1)
@@ -150,6 +158,7 @@ class LiveUpdates:
 
     def _on_message(self, payload: bytes) -> None:
         if payload.find(b',"error":', 0, 24) < 0:
+            self.on_message(payload)
             return
         message = json.decode(payload)
         for watch in self._distinct_watches():
@@ -173,13 +182,13 @@ class Browser:
     def __init__(self, site: Site) -> None:
         self._site, self._tally, self._contents = site, site.tally, site.contents
         self._headers = f"{HEADERS}X-Forwarded-For: {site.proxy.new_address()}\r\n"
-        self._live = LiveUpdates(self, site)
+        self.live = LiveUpdates(self, site)
         self._has_scripts = self._has_retried_checkout = False
         self._cart: list[str] = []
         self._cached_pictures: set[tuple[str, str]] = set()
 
     def close(self) -> None:
-        self._live.close()
+        self.live.close()
 
     def encode(self, path: str, headers: str = "", method: str = "GET") -> bytes:
         return f"{method} {path} HTTP/1.1\r\n{self._headers}{headers}\r\n".encode()
@@ -195,11 +204,11 @@ class Browser:
                 await asyncio.sleep(2)
         self._tally.stale_pages += " data-stale" in text_of(response)
         pictures = self._contents.pages[path]
-        self._live.watch_items("view", pictures)
+        self.live.watch_items("view", pictures)
         if not self._has_scripts:
             self._has_scripts = True
             await self._load_files(self._contents.first_files)
-            await self._live.open()
+            await self.live.open()
             await self._call("session", "/session", backoff(0.7, 8))
         await self._load_pictures(pictures.items())
 
@@ -208,7 +217,7 @@ class Browser:
         if is_first := not self._cart:
             await self._start_guest_session()
         self._cart.append(item)
-        self._live.watch_items("cart", self._cart)
+        self.live.watch_items("cart", self._cart)
         delays = itertools.chain(RETRIES, itertools.repeat(2.8))
         line = {"item": item, "quantity": 1}
         await self._call("add", "/cart/items", delays, line, key=True)
@@ -220,8 +229,9 @@ class Browser:
         """Go through the cart and the checkout, and return the order's id.
 
         :raises SoldOut: the shop has refused the order.
+        :raises TooEarly: likewise.
         """
-        self._live.watch_items("view", [])
+        self.live.watch_items("view", [])
         thumbnails = self._contents.thumbnails
         await self._load_pictures((item, thumbnails[item]) for item in self._cart)
         await self._load_settings()
@@ -229,7 +239,7 @@ class Browser:
         choices = {"address": {"country": country}}
         response = await self._call("quote", "/cart/quote", delays, choices)
         quote = json.decode(response.body)
-        self._live.watch_items("view", self._cart)
+        self.live.watch_items("view", self._cart)
         order = await self._check_out(
             {
                 "expected_total": quote["total"],
@@ -243,8 +253,8 @@ class Browser:
         return str(order["id"])
 
     async def view_order(self, order: str) -> None:
-        self._live.watch_items("cart", [])
-        self._live.watch_items("view", self._cart)
+        self.live.watch_items("cart", [])
+        self.live.watch_items("view", self._cart)
         if self._has_retried_checkout:
             await self._call("order", f"/orders/{order}", itertools.repeat(5))
 
@@ -269,7 +279,7 @@ class Browser:
         response = await self._call("guest", "/session/guest", RETRIES, {}, key=True)
         cookies = b"; ".join(COOKIE.findall(response.head)).decode()
         self._headers += f"Cookie: {cookies}\r\n"
-        self._live.watch_cart(session=json.decode(response.body)["session"])
+        self.live.watch_cart(session=json.decode(response.body)["session"])
 
     async def _load_files(self, urls: Iterable[str]) -> None:
         for url in urls:
@@ -321,6 +331,8 @@ class Browser:
             code = error_code(response)
             if code == "out_of_stock":
                 raise SoldOut
+            if b'"not_yet_available"' in response.body:
+                raise TooEarly
             delay = next(delays, None) if code in TRANSIENT else None
             if delay is None:
                 self._tally.shown[f"{step}, {code}"] += 1

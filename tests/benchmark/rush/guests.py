@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 from random import Random
 from typing import Final, NoReturn
 
-from tests.benchmark.rush.browser import Browser, CallFailed, Site
+from tests.benchmark.rush.browser import Browser, CallFailed, Site, TooEarly
 from tests.benchmark.rush.shop import RUSH_ITEM, RUSH_PAGE
 from tests.benchmark.storefront import Storefront
 
@@ -81,6 +81,7 @@ class Rush:
     """The guests who wait on the page of the item on sale, and each want one unit."""
 
     def __init__(self, site: Site, count: int) -> None:
+        self._tally = site.tally
         self._browsers = [Browser(site) for _ in range(count)]
 
     async def arrive(self) -> None:
@@ -89,14 +90,23 @@ class Rush:
     async def buy(self, seconds: float, on_order: Callable[[str], None]) -> None:
         """Let all start to buy within ``seconds``, and report each order's id.
 
-        They go to the checkout even if the item is sold out, unlike real guests.
+        They go to the checkout even if the item is sold out, unlike real guests,
+        whose pages would then be fetched again.
         """
 
         async def buy(number: int, browser: Browser) -> None:
+            await self._wait_for_button(browser)
             await asyncio.sleep(seconds * number / len(self._browsers))
             with closing(browser), suppress(CallFailed):
                 await browser.add_to_cart(RUSH_ITEM)
-                on_order(order := await browser.buy(ADDRESS, EMAIL))
-                await browser.view_order(order)
+                try:
+                    on_order(order := await browser.buy(ADDRESS, EMAIL))
+                except TooEarly:
+                    self._tally.shown["checkout, not_yet_available"] += 1
+                else:
+                    await browser.view_order(order)
 
         await asyncio.gather(*(buy(*each) for each in enumerate(self._browsers)))
+
+    async def _wait_for_button(self, browser: Browser) -> None:
+        """Wait until a guest's page lets her buy. Without a drop, it does at once."""

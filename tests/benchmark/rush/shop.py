@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from contextlib import closing
 from http.client import HTTPConnection
-from typing import Final
+from typing import Any, Final
 
 from tests.benchmark import processes
 from tests.benchmark.shop import HERE, pids
@@ -65,8 +65,13 @@ def set_stock(operator: RetryingClient, units: int) -> None:
     operator.call("change_item", {"item": RUSH_ITEM, "stock": units})
 
 
-def count_units(cluster: ProcessCluster) -> tuple[list[str], int]:
-    """Return the order id of each unit that the shop has sold, and the stock left."""
+def set_opening(cluster: ProcessCluster, time: int) -> None:
+    with cluster.operator() as operator:
+        operator.call("change_item", {"item": RUSH_ITEM, "available_from": time})
+
+
+def count_units(cluster: ProcessCluster) -> tuple[list[dict[str, Any]], int]:
+    """Return the order of each unit that the shop has sold, and the stock left."""
     with cluster.operator() as operator:
         search = {"text": RUSH_ITEM, "limit": 1000}
         pages = [operator.call("find_orders", search)]
@@ -74,7 +79,7 @@ def count_units(cluster: ProcessCluster) -> tuple[list[str], int]:
             pages.append(operator.call("find_orders", {**search, "before": before}))
         [item] = operator.call("get_items", {"ids": [RUSH_ITEM]})["items"]
     sold = [
-        order["id"]
+        order
         for page in pages
         for order in page["orders"]
         for line in order["lines"]
