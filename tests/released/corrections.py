@@ -99,7 +99,7 @@ INTENDED: Final[Sequence[Difference]] = [
             ("second", "ann"),
             ("second", "{guest}"),
             ("second", "{first_guest}"),
-            ("third", "ann"),
+            ("third", "{second_guest}"),
             ("free", "ann"),
             ("free", "{first_guest}"),
             ("addition", "ann"),
@@ -112,12 +112,6 @@ INTENDED: Final[Sequence[Difference]] = [
         at="ok.orders",
         released="[{'id': '{exchange}', *",
         today="[]",
-    ),
-    Difference(
-        request='op@lb0> {"id": 37, "call": "erase_order", *"{third}"}}',
-        at="ok",
-        released="{'erased': 1}",
-        today="(missing)",
     ),
     # Erasure replaces a typed payment reference with its fingerprint.
     *(

@@ -220,7 +220,7 @@ def test_swap_keeps_the_orders_together(shop, original, swaps_original):
 
 
 def test_addition_is_erased_with_the_account(shop, original):
-    addition = shop.pay(add_to(shop, original))
+    addition = shop.pay(add_to(shop, original, contact={"email": "ada@example.com"}))
     for order in original, addition:
         mark(shop, order, "shipped")
 
