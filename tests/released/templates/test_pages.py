@@ -95,6 +95,8 @@ ITEMS: dict[str, dict[str, Any]] = {
         "preorder_date": "2099-03-05",
     },
     "cup": {"category": "Kitchen", "text_field": {"label": "Name", "max_length": 9}},
+    "tea": {"text_field": {"label": "Cut", "choices": ["Whole", "Fine"]}},
+    "tin": {"text_field": {"label": "Letter", "choices": list("ABCDEFG")}},
     "vase": {"category": "Kitchen", "available_from": 4_107_949_200},
     "rug": {"category": "Floor", "stock": 0},
     "S-Cap": shirt("S", "Red", group="Cap", stock=0),
