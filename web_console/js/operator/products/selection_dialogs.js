@@ -109,7 +109,7 @@ export function leadDaysDialog(getItems) {
 
 export function availableFromDialog(getItems, shop) {
   const field = new AvailableFromField(shop, "selected");
-  const dialog = fieldDialog(getItems, field, "Time now", (time) => shop.formatDateTime(time));
+  const dialog = fieldDialog(getItems, field, "So far", (time) => shop.formatDateTime(time));
   return { ...dialog, includesVariants: true };
 }
 
