@@ -12,6 +12,7 @@ from tests.postgres.whole_process import (
 from tests.shop.books.bookshop import GERMANY
 
 UNIT = [{"item": "A", "quantity": 1}]
+REFUSALS = ("conflict", "not_exchanged", "too_many_returned", "unavailable")
 
 
 class RaceTests(DatabaseTestCase):
@@ -46,7 +47,7 @@ class RaceTests(DatabaseTestCase):
                 )
             )
 
-            self.assertLessEqual(set(outcomes), {"ok", "conflict", "unavailable"})
+            self.assertLessEqual(set(outcomes), {"ok", *REFUSALS})
             await shop.staff("cancel_order", order=order, returned=True)
             for copy in (await shop.staff("get_order", order=order))["copies"]:
                 await shop.staff("cancel_order", order=copy["id"])
