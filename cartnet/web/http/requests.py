@@ -122,7 +122,7 @@ def read_call(
     :raises ApiError: ``forbidden`` for a cross-origin request, or ``bad_request``.
     """
     reject_cross_origin(request)
-    args = {
+    args: dict[str, Any] = {
         argument: _decode_segment(name, path_params[name])
         for name, argument in route.path_fields.items()
     }
