@@ -213,9 +213,10 @@ class Device(WorkloadClient):
 
     async def _personalise(self, items: list[dict[str, Any]]) -> None:
         """Add a unit with a text to the cart, for each item that has a text field."""
-        for item in (each["id"] for each in items if "text_field" in each):
-            text = self.random.choice((" Zoe\u0308", "李\nليلى "))
-            args = {"item": item, "quantity": 1, "text": text}
+        for item in (each for each in items if "text_field" in each):
+            texts = item["text_field"].get("choices", (" Zoe\u0308", "李\nليلى "))
+            text = self.random.choice(texts)
+            args = {"item": item["id"], "quantity": 1, "text": text}
             await self._write("add_to_cart", args)
 
     async def _write(self, call: str, args: dict[str, Any]) -> Operation:
@@ -263,6 +264,10 @@ class Device(WorkloadClient):
                 " but then ",
                 repeated,
             )
+        details = operation.error.details if operation.error else {}
+        if details.get("reason") == "text_not_listed":
+            self.tally.reached["a removed choice was refused"] += 1
+            await self._write("remove_from_cart", {"item": details["item"]})
         if self._form is not None and operation.outcome == "ok":
             await self._form.pay(operation.response)
 

@@ -31,7 +31,7 @@ Read in this order::
     money.py            totals, payments and Stripe's books (P1, P3, P4, P5)
     copies.py           copies, successors and exchanges (P9, P10)
     order_changes/      swaps, additions and resent confirmations (O12, I8)
-    preorders.py        pre-orders and personal texts (P11)
+    preorders.py        pre-orders, personal texts and choices (P11)
     shipping_holds.py   refusals to ship, flags of withdrawals, and events (O7, O8)
     disputes.py         disputed money is not refunded or due (P7)
     books.py            documents and the ledger after each entry (B1 to B4)

@@ -250,6 +250,7 @@ class ClusterChecks:
         logs = self.committed_logs
         inventory.contacts = offers.read_contacts(logs[name] for name in shards)
         offers.check_privacy(logs["it"], inventory.contacts, self._tally)
+        offers.check_texts(logs["it"], (logs[name] for name in shards), self._tally)
         group_models: dict[str, tables.GroupModel] = {
             "lb": DirectoryModel(),
             "it": inventory,
@@ -277,6 +278,7 @@ class ClusterChecks:
             shipping_holds.check_events(model, self._tally)
             self._check_allocations(model, inventory)
             preorders.check_lines(model, inventory, replayed[name], self._tally)
+            preorders.check_choices(model, inventory, self._tally)
         order_changes.check_stock(shards.values(), inventory, self._tally)
         money.check_totals(workload.history, self._tally)
         self._check_end_state(replayed)

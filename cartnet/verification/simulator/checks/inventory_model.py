@@ -10,6 +10,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import Counter, defaultdict
 from fractions import Fraction
+from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 import msgspec
@@ -104,6 +105,7 @@ class InventoryModel(LogModel):
     :ivar tax_terms: a value for each order, which is equal for two with the same items
         and address if no setting or tax rate changed between them.
     :ivar preorder_dates: the date that was promised, by order and item.
+    :ivar text_fields: the field that the item had when it was sold, by order and item.
     :ivar restocks: the log index of each restock, by order and refund. The refund is
         None for the restock of a whole order.
     :ivar restocked_units: the units of each order that its refunds or its cancellation
@@ -134,6 +136,7 @@ class InventoryModel(LogModel):
         self.sold: dict[str, int] = defaultdict(int)
         self.allocations: dict[OrderKey, Purchase] = {}
         self.preorder_dates: dict[tuple[OrderKey, str], str] = {}
+        self.text_fields: dict[tuple[OrderKey, str], Json] = {}
         self.tax_terms: dict[OrderKey, object] = {}
         self.restocks: dict[tuple[OrderKey, int | None], int] = {}
         self.units: dict[OrderKey, Counter[str]] = {}
@@ -490,6 +493,7 @@ class InventoryModel(LogModel):
         place: dict[str, Any] | None = None,
         code_use: Json | None = None,
         vat_place: Json | None = None,
+        choice_checks: Json | None = None,
     ) -> None:
         self._finished[group_id] = max(self._finished[group_id], finished)
         order = group_id, index
@@ -516,6 +520,14 @@ class InventoryModel(LogModel):
         if "staff" not in chosen and not all("text_field" in each for each in texted):
             self._refused.add(order)
             return
+        for each in texted:
+            if choices := each.get("text_field", {}).get("choices"):
+                check = (choice_checks or {}).get(each["id"])
+                if check is None or not _digest(choices).startswith(check["digest"]):
+                    return  # The shard tries again, with the new list.
+                if not check["is_listed"] and "staff" not in chosen:
+                    self._refused.add(order)
+                    return
         cart = [(self.offers.on_sale(item, self.date), n) for item, n in requested]
         for n, price in enumerate(chosen.get("prices", ())):
             cart[n] = price_model.at_staff_price(cart[n][0], price), cart[n][1]
@@ -548,6 +560,8 @@ class InventoryModel(LogModel):
             self.table[item] = price, adjusted(stock, -count)
             self.sold_items.append(item)
             self.sold[item] += count
+            if field := self.offers.items[item].get("text_field"):
+                self.text_fields[order, item] = field
             date = self.offers.items[item].get("preorder_date")
             if date and not chosen.get("handed_over"):
                 self.preorder_dates[order, item] = date
@@ -684,6 +698,10 @@ class InventoryModel(LogModel):
             if item in self.table:
                 price, stock = self.table[item]
                 self.table[item] = price, min(adjusted(stock, count), STOCK_MAX)
+
+
+def _digest(choices: list[str]) -> str:
+    return sha256(msgspec.json.encode(choices)).hexdigest()
 
 
 def _applied_code(choice: Json) -> str:

@@ -13,8 +13,8 @@ For the manual:
 :invariant C5: An order uses the complete tax table that is in effect; a tax report that
     is split by place has the same totals as one that is not.
 :invariant C6: A discount code reduces only the lines that it applies to.
-:invariant C7: The inventory's log contains no customer's email address or postcode,
-    except for the addresses that have unsubscribed.
+:invariant C7: The inventory's log contains no customer's email address, postcode or
+    personal text, except for the addresses that have unsubscribed.
 """
 
 from __future__ import annotations
@@ -243,6 +243,24 @@ def check_privacy(
                 and not any(each in texts.lower() for each in emails),
                 *("at ", index, ": ", command),
             )
+
+
+def check_texts(
+    inventory: CommittedLog, shards: Iterable[CommittedLog], tally: Tally
+) -> None:
+    """Search the inventory's log for carts' texts, except in the owner's own lists."""
+    entered = {
+        command["text"]
+        for log in shards
+        for _, command in _commands(log)
+        if command["do"] == "add_to_cart" and "text" in command
+    }
+    for index, command in _commands(inventory):
+        tally.require(
+            "C7 the inventory's log holds no personal text",
+            "text_field" in command or entered.isdisjoint(_texts(command)),
+            *("at ", index, ": ", command),
+        )
 
 
 def _is_about_unsubscribes(command: Json) -> bool:

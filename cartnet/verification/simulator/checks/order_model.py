@@ -104,6 +104,9 @@ class OrderModel:
     :ivar is_reduced: whether staff gave it a discount without a code.
     :ivar refunded: the lines of all its refunds.
     :ivar texts: the units that get each personal text, by item.
+    :ivar first_texts: the texts with which the order was placed, by item.
+    :ivar first_labels: the choice labels with which it was placed, by item.
+    :ivar labels: the present choice labels, by item.
     :ivar preorder_dates: the date that each pre-ordered item had when it was ordered.
     :ivar known_dates: for each pre-ordered item, the dates that need no announcement.
         Its own date comes first.
@@ -144,6 +147,9 @@ class OrderModel:
     currency: str | None = None
     refunded: list[dict[str, Any]] = field(default_factory=list)
     texts: dict[str, Counter[str]] = field(default_factory=dict)
+    first_texts: dict[str, set[str]] = field(default_factory=dict)
+    first_labels: dict[str, str | None] = field(default_factory=dict)
+    labels: dict[str, str | None] = field(default_factory=dict)
     preorder_dates: dict[str, str] = field(default_factory=dict)
     known_dates: dict[str, list[str]] = field(default_factory=dict)
     mailed_delays: set[str] = field(default_factory=set)

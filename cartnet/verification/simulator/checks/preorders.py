@@ -1,4 +1,4 @@
-"""Checks pre-orders and personal texts (guarantee P11)."""
+"""Checks pre-orders, personal texts and choices (guarantee P11)."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 _WAITING = "SELECT order_id, delivery FROM orders WHERE held_by LIKE '%preorder:%'"
-_LINES = """SELECT order_id, log_index, item, preorder_date, texts
+_LINES = """SELECT order_id, log_index, item, preorder_date, texts, choice_label
     FROM orders JOIN order_lines USING (log_index) WHERE placed_at NOT NULL"""
 
 
@@ -77,18 +77,36 @@ def check_lines(
     model: ShardModel, inventory: InventoryModel, cursor: Any, tally: Tally
 ) -> None:
     """Compare each line with the item that was sold, and the texts that were sent."""
-    for name, index, item, date, stored in cursor.execute(_LINES).fetchall():
+    for name, index, item, date, stored, label in cursor.execute(_LINES).fetchall():
         order, key = model.orders.known[name], (model.group_id or "", index)
         texts = {each["text"]: each["quantity"] for each in json.loads(stored or "[]")}
         sent: dict[str, int] = {} if order.is_erased else order.texts.get(item, {})
         promised = inventory.preorder_dates.get((key, item))
         if order.earlier_purchases:  # Invariant I8 covers the dates that swaps give.
             promised = order.preorder_dates.get(item)
-        expected = promised, sent
+        found, expected = (date, texts, label), (promised, sent, order.labels.get(item))
         tally.require(
             "P11 a line keeps its date and its texts",
-            (date, texts) == expected,
-            *(name, ": ", (date, texts), " != ", expected),
+            found == expected,
+            *(name, ": ", found, " != ", expected),
         )
         if date and texts and not order.entry:
             tally.reached["a shopper pre-ordered with a text"] += 1
+
+
+def check_choices(model: ShardModel, inventory: InventoryModel, tally: Tally) -> None:
+    """Compare the texts of each checkout with its items' lists at that moment."""
+    for name, order in model.orders.known.items():
+        key = model.group_id or "", int(name.rpartition("-")[2])
+        for item, label in order.first_labels.items():
+            field = inventory.text_fields.get((key, item), {})
+            choices, texts = field.get("choices"), order.first_texts.get(item, set())
+            is_chosen = choices and texts <= {*choices}
+            tally.require(
+                "P11 a shopper orders only listed choices, and only those get a label",
+                (is_chosen or not choices or order.entry is not None)
+                and label == (field["label"] if is_chosen else None),
+                *(name, ": ", texts, " as ", label, " for ", field),
+            )
+            if label and texts and not order.entry:
+                tally.reached["a shopper ordered a choice"] += 1

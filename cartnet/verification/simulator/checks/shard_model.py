@@ -336,6 +336,9 @@ class ShardModel(LogModel):
             awaited = [ln for ln in decision["lines"] if "preorder_date" in ln]
             model.promise({ln["item"]: ln["preorder_date"] for ln in awaited})
             model.holders = [f"preorder:{item}" for item in model.known_dates]
+            labels = {ln["item"]: ln.get("choice_label") for ln in decision["lines"]}
+            model.first_labels, model.labels = labels, dict(labels)
+            model.first_texts = {item: {*each} for item, each in model.texts.items()}
             cart.lines.clear()
             cart.texts.clear()
             cart.version += 1

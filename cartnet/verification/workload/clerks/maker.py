@@ -1,4 +1,4 @@
-"""A workload client that offers pre-orders with personal text, and releases them."""
+"""A workload client that offers and releases pre-orders, with texts or choices."""
 
 from __future__ import annotations
 
@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 
 ITEM: Final = "C"
 
+_LABEL: Final = "Name"
+_CHOICES: Final = ("Whole", "Filter", "Fine")
+
 
 class Maker(Clerk):
     """Sells one item in batches. Each has its own date, which identifies its orders."""
@@ -30,6 +33,8 @@ class Maker(Clerk):
     @override
     async def _enter_order(self) -> None:
         """Begin or delay a batch, sell from it, or let its goods arrive."""
+        if self.random.random() < 0.3:
+            await self._edit_choices()
         if self._date == self._released_date:
             await self.offer()
         elif self.random.random() < 0.2:
@@ -45,18 +50,26 @@ class Maker(Clerk):
 
     @override
     def _draw_order(self) -> dict[str, Any]:
-        texts = [{"text": f"{self._date} ♥", "quantity": 1}]
+        text = self.random.choice((f"{self._date} ♥", _CHOICES[0]))
+        texts = [{"text": text, "quantity": 1}]
         line = {"item": ITEM, "quantity": 2, "texts": texts}
         return {**super()._draw_order(), "lines": [line]}
 
     async def offer(self) -> None:
         """Give the item a later pre-order date than it has ever had."""
         day = str(date(2030, 1, 1) + timedelta(next(self._numbers)))
-        args = {"item": ITEM, "preorder_date": day, "text_field": {"label": "Name"}}
+        args = {"item": ITEM, "preorder_date": day, "text_field": {"label": _LABEL}}
         key = self.new_key()
         done = await self.call(NAME, "change_item", args, key=key, keep_retrying=True)
         if done.outcome == "ok":
             self._date = day
+
+    async def _edit_choices(self) -> None:
+        """Replace or clear the item's list, while shoppers have its values in carts."""
+        choices = self.random.sample(_CHOICES, self.random.randrange(len(_CHOICES) + 1))
+        args = {"item": ITEM, "text_field": {"label": _LABEL, "choices": choices}}
+        # A key would have the call retried for ever if an upgrade never ends.
+        await self.call(NAME, "change_item", args)
 
     async def announce_delay(self) -> None:
         args = {"item": ITEM, "note": "The kiln broke."}

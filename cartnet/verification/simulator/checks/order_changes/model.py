@@ -209,7 +209,7 @@ def _move_texts(order: OrderModel, command: Json, arrivals: dict[str, Json]) -> 
 
     The workload never gives new texts. It only asks for none to be carried over.
     """
-    units = Counter(dict(order.lines))
+    units, labels = Counter(dict(order.lines)), order.labels
     texts = order.texts = {item: Counter(each) for item, each in order.texts.items()}
     for swap, given in zip(command["swaps"], command["texts"], strict=True):
         old, new, quantity = swap["item"], swap["to"], swap["quantity"]
@@ -220,9 +220,20 @@ def _move_texts(order: OrderModel, command: Json, arrivals: dict[str, Json]) -> 
             moved = Counter(dict.fromkeys(kept, quantity))
         units[old] -= quantity
         texts[old] = kept - moved
-        length_max = arrivals[new].get("text_max_length", 0)
-        if given is None and all(len(text) <= length_max for text in moved):
-            texts[new] = texts.get(new, Counter()) + moved
+        if choices := arrivals[new].get("choices"):
+            fits = moved.keys() <= {*choices}
+        else:
+            length_max = (
+                0 if labels.get(old) else arrivals[new].get("text_max_length", 0)
+            )
+            fits = all(len(text) <= length_max for text in moved)
+        carried = moved if given is None and fits else Counter()
+        label, own = arrivals[new].get("choice_label"), labels.get(new)
+        is_typed = (carried and not label) or (texts.get(new) and not own)
+        labels[new] = None if is_typed else label or own
+        texts[new] = texts.get(new, Counter()) + carried
+        if not units[old]:
+            labels.pop(old, None)
 
 
 def _update_preorders(
