@@ -137,7 +137,7 @@ def test_every_field_can_be_corrected(count):
         "m,Mug,1.50,3,Tall,Cups,https://a.example/1,no,19,mugs,M,reduced,200,yes,2.00,"
         "yes,Size: M,https://a.example/2,Mugs,Acme,4006381333931,330 ml,"
         "mugs,*Tall*,Sale,2027-03-31,label: Name | max_length: 9,2,Flat,5,"
-        "Colour:Red,Buy a mug,A tall mug,1.20 until 2031-01-01"
+        "Colour:Red,Buy a mug,A tall mug,1.20 until 2031-01-01,2040-01-01 18:00"
     )
     cells = row.split(",")[:count]
     header = ",".join(EXPORTED_FIELDS[:count])
