@@ -31,6 +31,26 @@ def test_batches_amid_faults(kind: str) -> None:
     )
 
 
+def test_new_leader_refuses_a_removed_choice() -> None:
+    def script(run: ScriptedRun) -> None:
+        run.open_idle_shop()
+        field = {"label": "Grind", "choices": ["Whole", "Fine"]}
+        ask(run, "change_item", item="A", text_field=field)
+        run.call("add_to_cart", item="A", quantity=1, text="Fine")
+        ask(run, "change_item", item="A", text_field=field | {"choices": ["Whole"]})
+        run.cluster.kill(dead := run.cluster.leader("it"))
+        run.cluster.run_for(5)
+
+        assert run.call("checkout").error.details["reason"] == "text_not_listed"
+        run.call("remove_from_cart", item="A")
+        run.call("add_to_cart", item="A", quantity=1, text="Whole")
+        assert run.call("checkout").response["lines"][0]["choice_label"] == "Grind"
+        run.cluster.start(dead)
+
+    outcome = scripted(script, sizes={"lb": 1, "s1": 1, "it": 3}).run(1)
+    assert outcome.status == 0, outcome.error
+
+
 def test_delay_is_announced_once_although_the_leader_crashes() -> None:
     def script(run: ScriptedRun) -> None:
         open_market(run)
