@@ -42,6 +42,11 @@ class Pottery(Bookshop):
         self.sales_job = SalesJob(self.job_context(self.logged))
         self.sales_job.on_elected()
 
+    def replace_sales_job(self):
+        self.sales_job.on_step_down()
+        self.sales_job = SalesJob(self.job_context(self.logged))
+        self.sales_job.on_elected()
+
     def put(self, item, **fields):
         self.staff("put_item", item=item, name=item, price=1990, stock=5, **fields)
 
@@ -84,8 +89,10 @@ class Drops:
 
     def test_watchers_see_the_opening_at_once(self, shop):
         watcher = Watcher(shop, "vase")
-        shop.run(0.25)  # The opening then falls between two of the job's slow polls.
-        shop.run_until(shop.opening - 1)
+        shop.run_until(shop.opening - 2)
+        shop.run(0.35)
+        shop.replace_sales_job()  # The opening now falls between two slow polls.
+        shop.run(1.5)
         assert watcher.latest("vase")["available_from"] == shop.opening
 
         shop.run_until(shop.opening)
@@ -103,8 +110,7 @@ class Drops:
         shop.sales_job.on_step_down()
         assert {shop.waits_until(item) for item in items} == {None, shop.opening}
 
-        shop.sales_job = SalesJob(shop.job_context(shop.logged))
-        shop.sales_job.on_elected()
+        shop.replace_sales_job()
         shop.run(1)
 
         assert {shop.waits_until(item) for item in items} == {None}
