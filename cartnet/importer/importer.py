@@ -44,6 +44,7 @@ from cartnet.shop.catalogue.calls import (
 )
 from cartnet.shop.catalogue.last_imports import FIND_LAST_IMPORTS, RECORD_LAST_IMPORTS
 from cartnet.shop.catalogue.results import DescribedItems, Imported
+from cartnet.shop.discounts.calls import LIST_DISCOUNTS
 from cartnet.shop.sales.calls import LIST_SALES
 from cartnet.shop.settings.entries import ShippingMethod
 
@@ -169,6 +170,7 @@ class Importer:
                 continue
             if await self._find_removed_items():
                 continue
+            await self._check_regrouping()
             report = await self._plan.run(ImportPlan.report, name)
             if report.errors_count:
                 return ImportResult(report)
@@ -220,6 +222,19 @@ class Importer:
             removed = (await self._send(GET_ITEMS(ids=tuple(ids), all=True))).removed
             has_found_any |= bool(removed)
         return has_found_any
+
+    async def _check_regrouping(self) -> None:
+        """Tell the plan which groups sales and codes name, if the file moves items."""
+        if not await self._plan.run(ImportPlan.has_regrouped_items):
+            return
+        groups: list[str] = []
+        for sale in (await self._send(LIST_SALES())).sales:
+            if sale.state != "ended":
+                groups += [*sale.groups, *sale.excluded_groups]
+        with suppress(ApiError):  # Reading the codes needs another permission.
+            for code in (await self._send(LIST_DISCOUNTS())).discounts:
+                groups += code.groups or ()
+        await self._plan.run(ImportPlan.warn_of_regrouping, groups)
 
     async def _identify_shop(self) -> None:
         """Fetch the shop's id, if the file needs its records or has dated sales.

@@ -28,6 +28,7 @@ from cartnet.importer.plan.old_cells import OldCells
 from cartnet.importer.plan.option_items import RETIRED, OptionItems, RetiredItem
 from cartnet.importer.plan.option_spellings import OptionSpellings
 from cartnet.importer.plan.price_changes import PriceChanges
+from cartnet.importer.plan.regrouped_rows import RegroupedRows
 from cartnet.importer.plan.report import Outcome
 from cartnet.importer.plan.variant_order import number_variants
 from cartnet.importer.products.choices import stem_of_variant
@@ -159,6 +160,7 @@ class Comparison:
         self._checker = ItemChecker(
             parsed, self.old_cells, tax_classes, home_rates, shop_id, now
         )
+        self.regrouped = RegroupedRows(scratch, self._checker.findings)
         self._removed = removed
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
@@ -381,6 +383,8 @@ class Comparison:
                 self.prices.add(row, old.price, item.price)
             if changes:
                 self._checker.check(row, old, changes)
+            if old is not None and "group" in changes:
+                self.regrouped.add(row, old.group, changes["group"])
             if old is None and "stock" not in changes:
                 changes["stock"] = self._stock or 0
                 if self._stock is None and item.track_stock is not False:

@@ -259,6 +259,13 @@ class ImportPlan:
         self._comparison = self._make_comparison()
         return Query()
 
+    def has_regrouped_items(self) -> bool:
+        return not self._slugs and self._comparison.regrouped.count > 0
+
+    def warn_of_regrouping(self, named_groups: Sequence[str]) -> None:
+        """Take the groups that the shop's sales and discount codes name."""
+        self._comparison.regrouped.warn(set(named_groups))
+
     def summary(self) -> Summary:
         """Return the result of the comparison.
 
