@@ -175,7 +175,9 @@ async def _fill_from_variants(
     """
     others = [each for each in variants if each.id != item.id]
     described = item
-    for each in others[:_DESCRIPTION_LOOKUPS_MAX]:
+    # A removed variant's texts pass to the lowest id, if the variants have no order.
+    lowest = sorted(others, key=attrgetter("id"))[:1]
+    for each in {e.id: e for e in others[:_DESCRIPTION_LOOKUPS_MAX] + lowest}.values():
         if described.description or described.description_markdown:
             break
         found = await catalogue.read_optional(

@@ -50,6 +50,14 @@ class SeoTextTests(PagesTestCase):
         self.assertEqual(page.texts("title"), ["Own · Lumen"])
         self.assertEqual(page.meta["description"], TEXTS["seo_description"])
 
+    def test_inherited_texts_are_found_among_many_variants(self) -> None:
+        """They pass to the lowest id, which is the last of these sizes."""
+        for size in range(1, 11):
+            self.put_variant(str(size * 10), "Red")
+        self.put_variant("0900", "Red", description="Linen.")
+
+        self.assertEqual(self.page("/items/20-Red").meta["description"], "Linen.")
+
     def test_description_ends_at_a_word(self) -> None:
         self.put("L", description="Brightly, " * 19 + "beautifully lit.")
 

@@ -170,6 +170,17 @@ const FORMATTERS = {
   tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %` : rate),
 };
 
+const COMMA_IN_VALUE = /:.*,(?!\d)/;
+
+/** Warnings about texts that are valid, but probably a mistake. */
+const WARNINGS = {
+  filter_values: (text) =>
+    COMMA_IN_VALUE.test(text) && "A comma does not separate values. Give each value its own line.",
+  preorder_date: (text) =>
+    new Date(`${text}T23:59:59`) < new Date() &&
+    "This date has passed. The item stays a pre-order until you clear the date.",
+};
+
 /**
  * A labelled field. Until the user edits it, it tracks the item's live value.
  *
@@ -201,11 +212,14 @@ export class ItemField {
       oninput: () => {
         this.touched = true;
         this.showError(null);
+        this.#showWarning();
       },
       ...properties,
     });
     this.label = h("label", { for: id }, label);
     this.hint = h("p", { class: "hint", id: `${id}-hint` }, hint);
+    this.warning =
+      WARNINGS[name] && h("p", { class: "hint warning", role: "status", hidden: true });
     this.error = h("p", { class: "field-error", id: `${id}-error` });
     this.suggestions =
       options &&
@@ -221,6 +235,7 @@ export class ItemField {
       this.input,
       this.suggestions,
       this.hint,
+      this.warning,
       this.error,
     );
   }
@@ -241,6 +256,14 @@ export class ItemField {
     const text =
       value === undefined || value === null ? "" : (FORMATTERS[this.name] ?? String)(value);
     if (this.input.value !== text) this.input.value = text;
+    this.#showWarning();
+  }
+
+  #showWarning() {
+    if (!this.warning) return;
+    const text = WARNINGS[this.name](this.text);
+    setText(this.warning, text || "");
+    this.warning.hidden = !text;
   }
 
   /** Return the parsed value. If it is invalid, show the error and return null. */

@@ -3,8 +3,9 @@
 import { LABEL_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { h, setText } from "../../lib/dom.js";
 import { getRevision } from "../items/item_api.js";
-import { copyOf, isSame } from "../items/item_values.js";
+import { changesTo, copyOf, isSame } from "../items/item_values.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
+import { isRenaming } from "./group_moves.js";
 import { OptionNames } from "./option_names.js";
 import { showThumbnails } from "./pictures_field.js";
 import { PortraitOffer } from "./portrait_offer.js";
@@ -215,7 +216,10 @@ export class ProductForm {
     this.portraitOffer.draw();
   }
 
-  /** Resolve to the edit for `changeItems`. If a field is invalid, show why and resolve to null. */
+  /**
+   * Resolve to the edit for `changeItems`, with the `moves` of the variants that leave the product.
+   * If a field is invalid, show why and resolve to null.
+   */
   async read() {
     const areNamesValid = this.options.check();
     const isApplied = this.card.tools.check();
@@ -239,7 +243,7 @@ export class ProductForm {
     }
     const title = shared.title ?? this.shared.shown.title;
     const group = this.#group;
-    const newGroup = !group && kept.length > 1 && (await unusedGroup(title, kept[0].id));
+    const newGroup = !group && this.variants.length > 1 && (await unusedGroup(title, kept[0].id));
     const common = {
       ...shared,
       ...(group && { group }),
@@ -249,10 +253,15 @@ export class ProductForm {
     const hasOwnOrder = this.stored.length < 2 || kept.some(({ item }) => item.variant_position);
     if (kept.length > 1 && (this.#isReordered || (hasOwnOrder && kept.some(({ isNew }) => isNew))))
       for (const [index, each] of values.entries()) each.variant_position = index + 1;
+    const leaving = (await isRenaming(kept)) ? [] : kept.filter(({ isLeaving }) => isLeaving);
+    const removed = this.variants.filter(({ isRemoved }) => isRemoved);
+    const cleared = clearedValues([...leaving, ...removed], shared);
     const changes = kept.map((variant, index) => [
       variant.id,
-      variant.changes(values[index], common),
+      { ...cleared, ...variant.changes(values[index], common, leaving.includes(variant)) },
     ]);
+    // The group tells the shop that the new variants take the place of a removed single item.
+    if (newGroup) changes.push(...removed.map(({ id }) => [id, { group: newGroup }]));
     for (const [index, { isLeaving, group: target }] of kept.entries()) {
       const adopted = isLeaving && target.text && (await titleOfGroup(target.text));
       if (adopted) changes[index][1].title = adopted;
@@ -260,7 +269,8 @@ export class ProductForm {
     return {
       changes: changes.filter(([, fields]) => Object.keys(fields).length > 0),
       add: kept.filter(({ isNew }) => isNew).map(({ id }) => id),
-      remove: this.variants.filter(({ isRemoved }) => isRemoved).map(({ id }) => id),
+      remove: removed.map(({ id }) => id),
+      moves: leaving.map(({ item, group: target }) => [item, { ...item, group: target.text }]),
     };
   }
 
@@ -306,6 +316,15 @@ export class ProductForm {
     this.forSale.touched = this.#isReordered = false;
     for (const part of [this.shared, this.options, ...this.variants]) part.markSaved();
   }
+}
+
+/**
+ * Return the API's arguments that clear the shared values which some departing variants have. Unless
+ * the remaining variants are sent these too, the shop passes the old values on to them.
+ */
+function clearedValues(departing, shared) {
+  const changes = departing.flatMap(({ item }) => Object.entries(changesTo(item, shared)));
+  return Object.fromEntries(changes.filter(([, value]) => value.length === 0));
 }
 
 /** Resolve to a product's title. Each variant needs it, since any of them may be on its card. */

@@ -13,6 +13,7 @@ import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { Poller } from "../widgets/poller.js";
 import { Submission } from "../widgets/requests.js";
+import { confirmMoves } from "./group_moves.js";
 import { changeItems } from "./item_changes.js";
 import { LiveItems } from "./live_items.js";
 import { loadProduct } from "./product_api.js";
@@ -36,7 +37,7 @@ export class ProductPage {
    * @param copy the id of an item of the product that the new one duplicates
    */
   constructor(socket, { id = null, copy = null, shop, account, retitle }) {
-    Object.assign(this, { id, copy, retitle });
+    Object.assign(this, { id, copy, account, retitle });
     if (id === null) this.title = "Add product";
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
     this.product = new ProductForm(shop, account);
@@ -272,6 +273,8 @@ export class ProductPage {
     if (!this.#unconfirmed) await this.#refresh({ needsAll: product.affectsAll });
     const edit = this.#unconfirmed?.edit ?? (await product.read());
     if (!edit) return;
+    const withCodes = this.account.hasPermission("settings");
+    if (!this.#unconfirmed && !(await confirmMoves(edit.moves, withCodes))) return;
     if (edit.changes.length + edit.remove.length > 0) await this.#send(edit);
     const ids = product.kept.map(({ id }) => id);
     const staying = product.kept.filter(({ isLeaving }) => !isLeaving).map(({ id }) => id);

@@ -149,7 +149,7 @@ export class Variant {
     return this.isNew || !isSame(this.options, optionsOf(this.item));
   }
 
-  /** Whether saving will take it out of its product. */
+  /** Whether saving will give it another group. */
   get isLeaving() {
     return this.group.touched && this.group.text !== (this.item.group ?? "");
   }
@@ -220,11 +220,11 @@ export class Variant {
   }
 
   /** Return the API's arguments for its own `values`, and for those of the whole product. */
-  changes(values, productValues) {
+  changes(values, productValues, leavesProduct) {
     const all = { ...productValues, ...values, pictures: this.shownPictures };
     if (this.isNew) return changesTo({}, { ...pickWritable(this.#unedited), ...all });
     // A variant that leaves its product takes neither the titles nor the old address along.
-    if (this.isLeaving)
+    if (leavesProduct)
       Object.assign(all, { title: this.item.title && "", seo_title: "", handle: "" });
     if (all.stock === undefined || !this.#changesStock) return changesTo(this.item, all);
     // Send the difference from the stock that the user saw, so that later sales still count.
