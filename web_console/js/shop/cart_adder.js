@@ -5,7 +5,6 @@ import { cookiesBlockedError } from "../lib/api.js";
 import { isolateText } from "../lib/format.js";
 import { gettext, interpolate, ngettext } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
-import { openLoginDialog } from "./accounts/view_login.js";
 import { errorText } from "./error_texts.js";
 import { navigate } from "./router.js";
 
@@ -81,9 +80,11 @@ export function cartAdder(shop) {
   /** @type {HTMLDialogElement | null} */
   let loginDialog = null;
 
-  function promptLogin() {
-    if (loginDialog?.open) return;
-    loginDialog = openLoginDialog(shop);
+  async function promptLogin() {
+    const login = await import("./accounts/view_login.js").catch(() => null);
+    if (loginDialog?.open || session.expired === null) return;
+    if (login) loginDialog = login.openLoginDialog(shop);
+    else navigate("/#/login"); // That view reports the failure.
   }
 
   session.subscribe(() => {

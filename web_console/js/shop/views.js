@@ -3,7 +3,6 @@
 
 import { h } from "../lib/dom.js";
 import { gettext, pgettext } from "../lib/i18n.js";
-import { loginView } from "./accounts/view_login.js";
 import { cartView } from "./cart/view_cart.js";
 import { emptyState, linkButton } from "./components.js";
 import { lazyView } from "./lazy_view.js";
@@ -27,8 +26,9 @@ const viewFactories = {
     lazy(shop, pgettext("heading", "Order"), import("./orders/view_order.js"), "orderView"),
   invoice: (shop) =>
     lazy(shop, pgettext("heading", "Order"), import("./orders/view_invoice.js"), "invoiceView"),
-  login: (shop) => loginView(shop, false),
-  register: (shop) => loginView(shop, true),
+  login: (shop) => lazy(shop, gettext("Log in"), import("./accounts/view_login.js"), "loginView"),
+  register: (shop) =>
+    lazy(shop, gettext("Create an account"), import("./accounts/view_login.js"), "registerView"),
   forgot: (shop) =>
     lazy(
       shop,

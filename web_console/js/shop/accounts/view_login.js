@@ -91,8 +91,16 @@ function registerForm({ cartMerge, guestOrders, session, settings }) {
   return { element, username: username.input, prefill };
 }
 
+export function loginView(shop) {
+  return entryView(shop, false);
+}
+
+export function registerView(shop) {
+  return entryView(shop, true);
+}
+
 /** Create the view for /#/login, or for /#/register if `isRegistration` is true. */
-export function loginView(shop, isRegistration) {
+function entryView(shop, isRegistration) {
   const { session } = shop;
   const form = isRegistration ? registerForm(shop) : loginForm(shop, "login", gettext("Log in"));
   const switchLink = h("a", {}, isRegistration ? gettext("Log in") : gettext("Create an account"));

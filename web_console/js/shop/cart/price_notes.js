@@ -4,7 +4,7 @@
 
 import { namedCountries } from "../../lib/country_names.js";
 import { formatMoney } from "../../lib/format.js";
-import { gettext, interpolate } from "../../lib/i18n.js";
+import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
 import { canCarry, isShipped, surchargeFor } from "../../lib/shipping_rules.js";
 
 const TAX_AT_CHECKOUT = gettext("Tax is added at checkout.");
@@ -118,4 +118,9 @@ function rateNote(price, from) {
       : gettext("Shipping %(price)s, free from %(from)s."),
     { price: formatMoney(price), from: formatMoney(from) },
   );
+}
+
+/** Format the price of shipping, which may be free. */
+export function shippingPrice(amount, order) {
+  return amount === 0 ? pgettext("price", "Free") : formatMoney(amount, order);
 }

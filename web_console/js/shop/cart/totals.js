@@ -2,13 +2,9 @@
 
 import { h } from "../../lib/dom.js";
 import { formatMoney, formatPercent, isolateText } from "../../lib/format.js";
-import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
+import { gettext, interpolate } from "../../lib/i18n.js";
 import { totalOf } from "./offer.js";
-
-/** Format the price of shipping, which may be free. */
-export function shippingPrice(amount, order) {
-  return amount === 0 ? pgettext("price", "Free") : formatMoney(amount, order);
-}
+import { shippingPrice } from "./price_notes.js";
 
 /** Return the rows as `{ kind, label, text }`. Tax that is part of the prices follows the total. */
 export function totalRows(priced) {

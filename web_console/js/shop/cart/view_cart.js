@@ -36,8 +36,7 @@ import { pickupReason, withItems } from "./class_notes.js";
 import { lineName } from "./line_name.js";
 import { hasTextProblem, lineTexts, setQuantity } from "./line_texts.js";
 import { totalOf } from "./offer.js";
-import { cartPriceNote, freeShippingHint, isTotalOpen } from "./price_notes.js";
-import { shippingPrice } from "./totals.js";
+import { cartPriceNote, freeShippingHint, isTotalOpen, shippingPrice } from "./price_notes.js";
 import { unpaidOrderNotice } from "./unpaid_order_notice.js";
 
 /** Build the cart panel inside the page's cart section. */

@@ -1,18 +1,17 @@
 // @ts-check
 // The notes that say when a pre-order is expected.
 
-import { describeDeliveryTime } from "../../lib/delivery_times.js";
 import { h, icon, setAttribute, setText } from "../../lib/dom.js";
 import { formatIsoDate } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
 
 /** @param {string} day a date such as "2027-03-05", which ends at the customer's own midnight */
-function isOverdue(day) {
+export function isOverdue(day) {
   return new Date(`${day}T23:59:59`) < new Date();
 }
 
 /** @param {(string | null | undefined)[]} days */
-function latestOf(days) {
+export function latestOf(days) {
   return days.filter(Boolean).sort().at(-1);
 }
 
@@ -75,18 +74,4 @@ export function shipsTogetherNotice(days, isPickup = false) {
     : gettext("Your whole order ships together, once the pre-ordered items have arrived.");
   const title = h("p", { class: "title" }, expectedText(latest, isPickup));
   return h("div", { class: "notice accent" }, icon("clock"), h("div", {}, title, text));
-}
-
-/**
- * Describe the delivery time of a cart or an order, which counts from its latest pre-order. Return
- * "" if that is overdue, because nobody knows then when the days begin.
- *
- * @param {Api.ShippingOption} option
- * @param {(string | null | undefined)[]} days the date that each line waits for
- * @param {boolean} awaitsTransfer
- */
-export function deliveryTimeAfter(option, days, awaitsTransfer) {
-  const preorderDate = latestOf(days);
-  if (preorderDate && isOverdue(preorderDate)) return "";
-  return describeDeliveryTime(option, { awaitsTransfer, preorderDate });
 }

@@ -7,7 +7,8 @@ import { customerLines, labelledValues, paymentMethodName } from "../../lib/invo
 import { trackingLink } from "../../lib/tracking_links.js";
 import { personalText } from "../cart/line_texts.js";
 import { totalRows } from "../cart/totals.js";
-import { deliveryTimeAfter, preorderNote } from "../items/preorders.js";
+import { deliveryTimeAfter } from "../items/order_delivery_time.js";
+import { preorderNote } from "../items/preorders.js";
 import { isDueOnDelivery, statusBadge } from "./order_labels.js";
 
 /**
