@@ -180,6 +180,8 @@ def test_engraved_preorder_from_card_to_erasure(browsers, shop):
     assert order_for_app(form, key, order) == ("processing", TEXTS)
 
     shop.operator.call("mark_order", {"order": order["id"], "delivery": "shipped"})
+    # The copy belongs to the account too, which cannot be deleted while it is open.
+    shop.operator.call("cancel_order", {"order": copy["id"]})
     customer.goto("/#/account")
     customer.get_by_role("heading", name="Delete account").click()
     click(customer, "Delete account…")
@@ -188,9 +190,6 @@ def test_engraved_preorder_from_card_to_erasure(browsers, shop):
     confirm(erasure, "Permanently delete account")
     expect(page.locator(".personal-texts")).to_have_count(0)
     assert order_for_app(form, key, order) == ("completed", [])
-    # Staff entered the copy, so it belongs to the email address and not to the account.
-    shop.operator.call("cancel_order", {"order": copy["id"]})
-    shop.operator.call("erase_guest", {"email": EMAIL})
     assert "texts" not in fetch_order(shop, copy)["lines"][0]
 
 
