@@ -81,7 +81,10 @@ class OffersModel:
             self.items[item] = {**old, **_given(change, ITEM_FIELDS)}
             if field := change.get("text_field"):  # An omitted list is kept.
                 choices = old.get("text_field", {}).get("choices", [])
-                self.items[item]["text_field"] = {"choices": choices, **field}
+                self.items[item] = {
+                    **self.items[item],
+                    "text_field": {"choices": choices, **field},
+                }
             self.edits[item].append((now, self.items[item]))
         for item in self.items.keys() - table.keys():
             del self.items[item]
