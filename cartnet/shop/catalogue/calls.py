@@ -214,7 +214,8 @@ class ChangeItemsArgs(Arguments, frozen=True):
         neither exists nor is in ``add`` fails with ``not_found``.
     :ivar add: The ids of the items to create, whose fields you give in ``items``. An id
         that already exists fails with ``conflict``.
-    :ivar remove: The ids of the items to remove. They need not exist.
+    :ivar remove: The ids of the items to remove. They need not exist. If ``items`` sets
+        a ``group`` on one that has none, that group's variants take its place.
     """
 
     items: Annotated[

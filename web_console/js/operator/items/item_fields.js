@@ -178,7 +178,7 @@ const WARNINGS = {
     COMMA_IN_VALUE.test(text) && "A comma does not separate values. Give each value its own line.",
   preorder_date: (text) =>
     new Date(`${text}T23:59:59`) < new Date() &&
-    "This date has passed. The item stays a pre-order until you clear the date.",
+    "This date has passed. The item is still sold as a pre-order.",
 };
 
 /**
