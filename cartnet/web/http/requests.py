@@ -8,6 +8,7 @@ from urllib.parse import parse_qsl, unquote_to_bytes
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import INTEGER_MAX
@@ -134,9 +135,8 @@ def read_call(
         if name in args:
             raise ApiError("bad_request", f"{name} is already given in the path")
         args[name] = value
-    if route.call is CREATE_ORDER and "returned" in args and header(request, "Origin"):
-        # A console page of 0.13.0 may still be open. It omits an unticked box, and has
-        # no way to notice an upgrade. Only the shop's own pages get here with `Origin`.
+    if route.call is CREATE_ORDER and "returned" in args and _may_be_old_page(request):
+        # The console of 0.13.0 omits an unticked box. Later ones always send it.
         args.setdefault("restock_returned", False)
     return Request(
         id=0,
@@ -146,6 +146,15 @@ def read_call(
         key=_read_key(request) if route.takes_key else None,
         stale=stale,
     )
+
+
+def _may_be_old_page(request: HttpRequest) -> bool:
+    """Return whether a request may be from a page that was opened before format 15.
+
+    Such a page cannot notice an upgrade. Unlike a program, it sends no bearer token.
+    """
+    is_page = header(request, "Origin") is not None and bearer(request) is None
+    return is_page and versions.OLDEST_SERVED < versions.V15
 
 
 def _decode_segment(name: str, segment: str) -> str:
