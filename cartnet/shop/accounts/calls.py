@@ -351,9 +351,9 @@ CHANGE_ACCOUNT: Final = Call(
     "change_account",
     ChangeAccountArgs,
     "user",
-    "Set an account's email address. The open orders that it has placed with the old"
-    " address get the new one, and a new `access_key`. An empty string removes the"
-    " address, and changes no order",
+    "Set an account's email address. Its open orders that had the old address get the"
+    " new one and a new `access_key`, except those from `keep_order`. An empty string"
+    " removes the address, and changes no order",
     OwnAccount,
     http="PATCH /account",
     errors=("not_found", "rate_limited", "unauthenticated"),

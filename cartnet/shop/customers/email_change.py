@@ -1,4 +1,4 @@
-"""Gives an account's new email address to the open orders that it has placed.
+"""Gives an account's new email address to its open orders.
 
 Each order has a command of its own, because it needs its own event and private link.
 The account changes after them, so a retry still finds the orders with the old address.
@@ -19,6 +19,7 @@ from cartnet.shop.customers.deletion import open_orders
 from cartnet.shop.customers.email_rules import list_correctors
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
+from cartnet.shop.orders.owners import BY_LINK
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -35,7 +36,7 @@ async def correct_open_orders(
     new: str,
     by: str | None,
 ) -> None:
-    """Replace the address ``old`` with ``new`` in the open orders that a user placed.
+    """Replace the address ``old`` with ``new`` in a user's open orders.
 
     :param by: The staff member who changes the address; None if the customer does.
     :raises ApiError: ``unavailable`` while one of these orders is busy.
@@ -83,11 +84,11 @@ def _follows_account(
     A change that failed halfway leaves an address that the account never had. Such an
     order is recognised by its latest correction, which its customer has made.
 
-    An assigned order never follows. Its private link or a mistake of staff is enough to
-    get it, and neither must let an account take the mails and the link from the buyer.
+    A kept order never follows, or its private link would be enough to take the mails
+    and the link from the buyer.
     """
     email = contacts.buyer_email(order.contact)
-    if order.is_assigned or email in (None, contacts.fold_email(new)):
+    if order.assigned_by == BY_LINK or email in (None, contacts.fold_email(new)):
         return False
     if old is not None and email == contacts.fold_email(old):
         return True

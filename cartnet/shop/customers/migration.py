@@ -167,7 +167,7 @@ def _transfer_copy(tables: Tables, copy: OrderRow) -> Migrated:
     assigned = owners.assign(tables, copy, decode_entry(copy.staff_entry))
     if assigned.username == copy.username:
         return Migrated("skipped")
-    copy = replace(copy, is_assigned=assigned.is_assigned)
+    copy = replace(copy, assigned_by=assigned.assigned_by)
     owners.transfer(tables, copy, assigned.username)
     return Migrated("transferred")
 

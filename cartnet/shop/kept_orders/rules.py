@@ -155,7 +155,7 @@ def _keep(tables: Tables, index: int, now: int, command: KeepOrder) -> CommandRe
         return found
     order, owner = found
     for row in find_unkept(tables, order, owner):
-        owners.transfer(tables, replace(row, is_assigned=1), owner)
+        owners.transfer(tables, replace(row, assigned_by=owners.BY_LINK), owner)
     return NoResult()
 
 

@@ -6,7 +6,7 @@ An email address alone never gives an account an order, because nobody has verif
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
@@ -21,6 +21,10 @@ from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.results import StaffEntry
+
+BY_STAFF: Final = "staff"
+BY_LINK: Final = "link"
+"""The values of an order's ``assigned_by``."""
 
 
 def has_account(username: str) -> bool:
@@ -58,7 +62,7 @@ def assign(tables: Tables, order: OrderRow, entry: StaffEntry) -> OrderRow:
         account = tables.get(AccountRow, entry.account.user)
         if account is None or account.created_at != entry.account.created_at:
             return order
-        return replace(order, username=account.username, key=None, is_assigned=1)
+        return replace(order, username=account.username, key=None, assigned_by=BY_STAFF)
     if order.copied_from is None or not are_available(tables):
         return order
     original = tables.get(OrderRow, order.copied_from)
@@ -70,8 +74,8 @@ def assign(tables: Tables, order: OrderRow, entry: StaffEntry) -> OrderRow:
     )
     if original.username == GUEST_PREFIX or not is_same_customer:
         return order
-    is_assigned = original.is_assigned if is_linked else 1
-    return replace(order, username=original.username, key=None, is_assigned=is_assigned)
+    assigned_by = original.assigned_by or (None if is_linked else BY_STAFF)
+    return replace(order, username=original.username, key=None, assigned_by=assigned_by)
 
 
 def transfer(tables: Tables, order: OrderRow, username: str) -> OrderRow:
@@ -99,13 +103,13 @@ def release_if_mistaken(tables: Tables, old: OrderRow, corrected: OrderRow) -> O
     :return: The corrected order's row.
     """
     if (
-        not old.is_assigned
+        old.assigned_by is None
         or _have_same_email(old, corrected)
         or _suits_account(tables, corrected, old.username)
     ):
         return corrected
     guest = GUEST_PREFIX + sha256(f"released {old.order_id}".encode()).hexdigest()[:32]
-    return transfer(tables, replace(corrected, is_assigned=0), guest)
+    return transfer(tables, replace(corrected, assigned_by=None), guest)
 
 
 def _suits_account(tables: Tables, order: OrderRow, username: str) -> bool:

@@ -226,8 +226,9 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar source: The ``Source`` from which its customer came, as JSON, or null.
     :ivar is_trial: 1 if it came through a trial link, or follows from a test order. It
         is then a test order, unless its payment has a ``livemode`` of 1.
-    :ivar is_assigned: 1 if its owner did not place it, but got it from staff, from its
-        original, or through ``keep_order``. A corrected email address can undo that.
+    :ivar assigned_by: How its owner got it without placing it, or null. It is "link" if
+        that goes back to ``keep_order``, and otherwise "staff". A corrected email
+        address can undo both.
     :ivar added_to: The log index of the first order, if a replacement has made this one
         an addition to it. Any other addition's first order is ``copied_from``.
     :ivar return_plan: The ``ReturnPlan`` of its cancellation as JSON, with the units
@@ -276,7 +277,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     additions: Annotated[str | None, Since(versions.V14)] = None
     source: Annotated[str | None, Since(versions.V14)] = None
     is_trial: Annotated[int, Since(versions.V15)] = 0
-    is_assigned: Annotated[int, Since(versions.V15)] = 0
+    assigned_by: Annotated[str | None, Since(versions.V15)] = None
     added_to: Annotated[int | None, Since(versions.V15)] = None
     return_plan: Annotated[str | None, Since(versions.V15)] = None
     lines: tuple[OrderLineRow, ...] = ()

@@ -76,9 +76,9 @@ class OwnerTests(DatabaseTestCase):
         self.assertEqual(await self.ids(kim), sorted(each["id"] for each in orders))
 
         await self.shop.ask("change_account", kim, email="k@example.com", **PASSWORD)
-        for order in orders:
+        for order, name in zip(orders, ("kim", "kim", "k"), strict=True):
             cancelled = await self.shop.staff("cancel_order", order=order["id"])
-            self.assertEqual(cancelled["contact"]["email"], "kim@example.com")
+            self.assertEqual(cancelled["contact"]["email"], f"{name}@example.com")
         await self.other.ask("delete_account", kim, **PASSWORD)
 
         self.assertEqual([await self.owner(each) for each in orders], ["~"] * 3)

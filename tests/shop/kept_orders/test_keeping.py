@@ -158,6 +158,18 @@ def test_the_keeper_cannot_take_the_mails_or_the_link_from_the_buyer(shop, shard
         assert shop.ask("view_order", **each)["contact"]["email"] == EMAIL
 
 
+def test_the_keeper_can_cancel_only_an_unpaid_order_on_her_own_shard(shop):
+    unpaid, paid, elsewhere = map(shop.kept, ("s1", "s1", "s2"))
+    shop.pay(paid)
+
+    shop.ask("cancel_order", shop.ada, order=unpaid["id"])
+    for order in paid, elsewhere:
+        assert code_of(shop.ask, "cancel_order", shop.ada, order=order["id"])
+
+    statuses = [reread(shop, each)["status"] for each in (unpaid, paid, elsewhere)]
+    assert statuses == ["cancelled", "placed", "unpaid"]
+
+
 def test_an_order_from_the_guests_own_session_follows_the_new_account(shop):
     guest = shop.ask("create_guest")["session"]
     order, login = shop.buy(guest), {"username": "kim", **PASSWORD}

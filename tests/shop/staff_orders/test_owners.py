@@ -38,6 +38,17 @@ def test_the_picked_account_gets_the_order(shop):
     assert orders[0]["staff_entry"] == {"by": "operator"}
 
 
+def test_its_orders_follow_the_accounts_new_address(shop):
+    order = enter(shop, PHONE_ORDER, user="kim", contact={"email": "kim@example.com"})
+    copy = enter(shop, draft(shop, order)["arguments"])
+    orders = order, copy, shop.add_to(order, "kim@example.com")
+
+    shop.ask("change_account", shop.kim, email="new@example.com", **PASSWORD)
+
+    for each in orders:
+        assert reread(shop, each)["contact"]["email"] == "new@example.com"
+
+
 def test_an_equal_address_gives_no_account_an_order(shop):
     enter(shop, PHONE_ORDER, contact={"email": "kim@example.com"})
     assert shop.ids(shop.kim) == set()
