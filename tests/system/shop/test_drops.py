@@ -28,6 +28,17 @@ def cluster(request, tmp_path):
         yield cluster
 
 
+def set_opening(operator, opening, **args):
+    fields = {"name": "Vase", "price": 900, "stock": 1}
+    items = [{"ids": ITEMS, "available_from": opening, **fields}]
+    operator.call("change_items", {"items": items, **args})
+
+
+def are_all_open(operator):
+    items = operator.call("get_items", {"ids": ITEMS})["items"]
+    return not any("available_from" in item for item in items)
+
+
 def check_out(customer):
     """Return the order, or None if it is too early."""
     try:
@@ -45,21 +56,11 @@ def test_nothing_sells_early_and_every_item_opens(cluster):
         RetryingClient("ada", cluster.balancers) as ada,
         ThreadPoolExecutor() as thread,
     ):
-
-        def set_opening(opening, **args):
-            fields = {"name": "Vase", "price": 900, "stock": 1}
-            items = [{"ids": ITEMS, "available_from": opening, **fields}]
-            operator.call("change_items", {"items": items, **args})
-
-        def are_all_open():
-            items = operator.call("get_items", {"ids": ITEMS})["items"]
-            return not any("available_from" in item for item in items)
-
-        set_opening(int(time.time()) + 3600, add=ITEMS)
+        set_opening(operator, int(time.time()) + 3600, add=ITEMS)
         ada.sign_up()
         ada.call("add_to_cart", {"item": ITEMS[0], "quantity": 1})
         assert check_out(ada) is None
-        set_opening(opening := int(time.time()) + 3)
+        set_opening(operator, opening := int(time.time()) + 3)
         order = thread.submit(eventually, lambda: check_out(ada), "the order", 0.05)
 
         eventually(lambda: time.time() >= opening - 0.02, "the opening is near", 0.002)
@@ -67,5 +68,25 @@ def test_nothing_sells_early_and_every_item_opens(cluster):
         cluster.start_replica(leader)
 
         assert order.result()["placed_at"] >= opening
-        eventually(are_all_open, "all items are open")
+        eventually(lambda: are_all_open(operator), "all items are open")
         assert operator.item(ITEMS[0])["stock"] == 0
+
+
+def test_another_process_on_postgresql_opens_the_items(server, tmp_path):
+    engine = server.database(tmp_path.name)
+    with temporary_cluster(tmp_path / "cluster", {"lb": 2}, engine=engine) as cluster:
+        cluster.start_replica("lb0")
+        cluster.wait_for_output("lb0", "serving after")
+        with cluster.operator() as operator:
+            # Only the leader opens items, so this shows that the first process leads.
+            set_opening(operator, int(time.time()), add=ITEMS)
+            eventually(lambda: are_all_open(operator), "the first process leads")
+            cluster.start_replica("lb1")
+            cluster.wait_for_output("lb1", "serving after")
+            set_opening(operator, int(time.time()) + 3600)
+
+            cluster.kill("lb0")
+            set_opening(operator, opening := int(time.time()) + 1)
+
+            eventually(lambda: are_all_open(operator), "all items are open")
+            assert time.time() >= opening
