@@ -282,10 +282,11 @@ CAUSES: Final = (
     ),
     Cause(
         "cancel_order",
-        "shop.orders.move_to_cart:PAYMENT_OPEN shop.pricing.declines:_ERRORS",
-        "With `to_cart`, Stripe has not confirmed that the order is unpaid, or the shop"
-        " is closed",
-        "payment_open shop_closed",
+        "shop.orders.move_to_cart:PAYMENT_OPEN shop.pricing.declines:_ERRORS"
+        " shop.checkout.closing_routes:_ITEM_IS_WAITING",
+        "With `to_cart`, Stripe has not confirmed that the order is unpaid, the shop"
+        " is closed, or an item waits for its `available_from`",
+        "payment_open shop_closed not_yet_available",
     ),
     Cause(
         "mark_order ship_order",

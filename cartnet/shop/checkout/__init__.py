@@ -25,6 +25,6 @@ Read in this order::
     handlers.py       handles a checkout in a shard
     allocation_handlers.py  handles the saga's calls in the inventory
     routes.py         forwards a checkout from a balancer
-    closing_routes.py  creates trial links, and keeps a closed shop's unpaid orders
+    closing_routes.py  creates trial links, and guards an order's move to the cart
     failures.py       notices when a step of a purchase keeps failing
 """

@@ -1,13 +1,15 @@
-"""A balancer's routes for a closed shop."""
+"""A balancer's routes for times at which the shop takes no orders."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.new_secret import new_secret
 from cartnet.shop.api.sender import send
+from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.checkout import calls
 from cartnet.shop.orders.calls import CANCEL_ORDER, GET_ORDER, CancelOrderArgs
 from cartnet.shop.pricing.declines import Declined
@@ -20,12 +22,19 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
 
+_ITEM_IS_WAITING: Final = CommandRejected(
+    "conflict",
+    "An item of this order cannot be ordered again yet. Keep the order, or cancel it.",
+    {"reason": "not_yet_available"},
+)
+
 
 class ClosingRoutes:
-    """Creates trial links, and refuses to move an order back into the cart.
+    """Creates trial links, and guards the move of an order back into the cart.
 
-    A customer could not place that order again, and would lose its stock. Create these
-    routes after those of payments, so that the refusal leaves her Stripe session open.
+    While the shop is closed or an item waits for a drop, the customer could not place
+    the order again, and would lose its stock. Create these routes after those of
+    payments, so that the refusal leaves her Stripe session open.
     """
 
     def __init__(
@@ -49,7 +58,7 @@ class ClosingRoutes:
     async def _cancel(
         self, context: RequestContext[CancelOrderArgs]
     ) -> Response[PlacedOrder]:
-        if context.args.to_cart and self._settings.current.closed:
+        if context.args.to_cart:
             order = await send(
                 self._routes.forwarder.shard_of(context.request).call,
                 GET_ORDER(order=context.args.order),
@@ -59,5 +68,19 @@ class ClosingRoutes:
             )
             # A retry for an order that has already been moved must still succeed.
             if order.status == "unpaid":
-                Declined("shop_closed").to_rejection().raise_()
+                await self._require_orderable(order, context.deadline)
         return await self._cancel_order(context)
+
+    async def _require_orderable(self, order: PlacedOrder, deadline: float) -> None:
+        """Raise ``conflict`` if the shop is closed, or an item waits for a drop."""
+        if self._settings.current.closed:
+            Declined("shop_closed").to_rejection().raise_()
+        found = await send(
+            self._routes.forwarder.inventory.call,
+            GET_ITEMS(ids=tuple(sorted({line.item for line in order.lines}))),
+            stale=True,
+            resend=True,
+            deadline=deadline,
+        )
+        if any(item.available_from for item in found.items):
+            _ITEM_IS_WAITING.raise_()

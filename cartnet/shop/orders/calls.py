@@ -214,8 +214,9 @@ class CancelOrderArgs(Arguments, frozen=True):
     :ivar to_cart: Moves the caller's own order back into her cart, and sends no mail.
         An item that is already there gets the larger of the two quantities. The call
         fails with ``too_large`` if the items do not fit. For an unpaid order, a
-        ``conflict`` has the reason ``clearing`` (a payment is on its way) or
-        ``payment_open`` (Stripe's page might still take money).
+        ``conflict`` has the reason ``clearing`` (a payment is on its way),
+        ``payment_open`` (Stripe's page might still take money), or ``shop_closed`` or
+        ``not_yet_available`` (she could not place the order again).
     :ivar unless: Refuses the call if the order is in a listed state: ``shipped`` or
         ``paid``.
     :ivar returned: Confirms that a shipped order's goods have come back. Without it,

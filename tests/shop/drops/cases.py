@@ -191,6 +191,24 @@ class Drops:
 
         assert (shop.stock("vase"), shop.waits_until()) == (2, shop.opening)
 
+    def test_an_unpaid_order_keeps_a_unit_that_could_not_be_ordered_again(self, shop):
+        order = shop.buy(shop.bob, {"mug": 1})["id"]
+        shop.staff("change_item", item="mug", available_from=shop.opening)
+        shop.run(1)
+
+        with pytest.raises(ApiError) as raised:
+            shop.ask("cancel_order", shop.bob, order=order, to_cart=True)
+
+        assert raised.value.details["reason"] == "not_yet_available"
+        assert shop.ask("get_order", shop.bob, order=order)["status"] == "unpaid"
+        shop.run_until(shop.opening + 1)
+        moved = shop.ask("cancel_order", shop.bob, order=order, to_cart=True)
+        assert moved["status"] == "cancelled"
+        shop.staff("change_item", item="mug", available_from=shop.opening + 100)
+        shop.run(1)
+        retried = shop.ask("cancel_order", shop.bob, order=order, to_cart=True)
+        assert retried["status"] == "cancelled"
+
     def test_lists_and_quotes_keep_a_waiting_item(self, shop):
         shop.ask("add_to_cart", shop.ada, **VASE)
         shop.run(1)

@@ -80,6 +80,7 @@ function failureText(error) {
       "We could not check whether you have already paid. Try again in a moment.",
     ),
     shop_closed: gettext("The shop is closed and takes no orders at the moment."),
+    not_yet_available: gettext("Some items cannot be ordered yet."),
     clearing: gettext("Your payment is already being processed."),
   };
   const conflict = byReason[error.details.reason] ?? gettext("It is no longer awaiting payment.");
