@@ -152,7 +152,7 @@ class Importer:
         self._progress = progress
         self._shop_id: str | None = None
         self._uses_records = False
-        self._can_schedule = True
+        self._is_upgraded = True
 
     async def run(self, name: str, *, replace: bool, dry_run: bool) -> ImportResult:
         """Import the file, which :func:`read_plan` must have read.
@@ -179,9 +179,9 @@ class Importer:
                 counts = summary.counts if dry_run else await self._upload(summary)
                 break
             except ApiError as error:
-                if self._can_schedule and "upgrading" in error.details:
+                if self._is_upgraded and "upgrading" in error.details:
                     # An older process keeps the shop from storing dates and choices.
-                    self._can_schedule = False
+                    self._is_upgraded = False
                     continue
                 if error.details.get("state") not in _RUNNING:
                     raise
@@ -199,7 +199,7 @@ class Importer:
             imported=not dry_run,
         )
         # A file whose dates were left out must apply them when it is imported again.
-        must_record = self._uses_records and self._can_schedule and not dry_run
+        must_record = self._uses_records and self._is_upgraded and not dry_run
         if must_record and not await self._record_values():
             notices = (_NOT_RECORDED, *report.notices)
             report = msgspec.structs.replace(report, notices=notices)
@@ -256,7 +256,7 @@ class Importer:
             is_unknown = error.code in ("bad_request", "not_found")
             if not (is_unknown or "upgrading" in error.details):
                 raise
-            self._can_schedule = False
+            self._is_upgraded = False
         self._uses_records = may_be_outdated and self._shop_id is not None
 
     async def _fetch_last_imports(self, ids: Sequence[str]) -> None:
@@ -280,7 +280,7 @@ class Importer:
             has_sales,
             shipping_classes,
             self._shop_id,
-            self._can_schedule,
+            self._is_upgraded,
             home_rates,
         )
         while query is not None:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.importer.products.edits import make_digest
 from cartnet.importer.writer import CsvExport
 from cartnet.shop.catalogue.details import CHOICES_MAX, TextField
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
-from tests.importer.files import csv_text, parse, read
+from tests.importer.files import csv_text, parse
 from tests.importer.importing_shop import ImportingShop
 
 pytestmark = pytest.mark.standard
@@ -123,6 +125,23 @@ def test_later_export_changes_the_list(shop):
     assert shop.items["C0-0"].text_field.choices == GRINDS[:2]
 
 
+def test_variation_that_gets_one_value_loses_its_list(shop):
+    def export(grind):
+        return woocommerce(
+            product("P", Grind=GRINDS), variation("P-A", "4", Grind=grind)
+        )
+
+    shop.import_text(export(""))
+
+    first, second = (shop.import_text(export("Filter")) for _ in range(2))
+
+    assert (shop.items["P-A"].options, fields(shop)) == (
+        {"Grind": "Filter"},
+        {"P-A": None},
+    )
+    assert (first.changed, second.changed) == (1, 0)
+
+
 @pytest.mark.parametrize("stock", ["7", ""])
 def test_row_that_was_split_keeps_its_variants(shop, stock):
     # A value with a semicolon does not fit into a list.
@@ -184,17 +203,54 @@ def test_several_attributes_are_combined(shop):
     )
 
 
-def test_second_variation_for_the_same_values_is_left_out(shop):
-    text = woocommerce(
+def twins(stock):
+    return woocommerce(
         product("P", Grind=GRINDS),
-        *(variation(sku, "4", Grind="") for sku in ("P-A", "P-B")),
+        *(variation(sku, stock, Grind="") for sku in ("P-A", "P-B")),
     )
 
-    reports = [shop.import_text(text) for _ in range(2)]
+
+def test_second_uncounted_variation_for_the_same_values_is_left_out(shop):
+    reports = [shop.import_text(twins("")) for _ in range(2)]
 
     assert fields(shop) == {"P-A": GRIND}
     assert (shop.items["P-A"].name, shop.items["P-A"].option) == ("Coffee P", None)
     assert all("same choices" in warnings(each) for each in reports)
+
+
+@pytest.mark.parametrize("is_in_shop", [False, True])
+def test_second_counted_variation_for_the_same_values_keeps_its_stock(shop, is_in_shop):
+    if is_in_shop:
+        shop.import_as_before(twins("0"))
+
+    first, second = (shop.import_text(twins("4")) for _ in range(2))
+
+    assert fields(shop) == {"P-A": GRIND, "P-B": GRIND}
+    assert [each.stock for each in shop.items.values()] == [4, 4]
+    assert len({each.option for each in shop.items.values()} - {None}) == 2
+    assert "same choices" in warnings(first)
+    assert second.unchanged == 2
+
+
+@pytest.mark.parametrize("is_in_shop", [False, True])
+def test_counted_variation_beside_an_invalid_row_keeps_its_stock(shop, is_in_shop):
+    def export(stock, price):
+        pods = variation("P-PODS", "2", Grind="Pods")
+        return woocommerce(
+            product("P", Grind=("Whole", "Fine", "Pods")),
+            variation("P-ANY", stock, Grind=""),
+            [price if cell == "9.00" else cell for cell in pods],
+        )
+
+    if is_in_shop:
+        shop.import_text(export("1", "12.00"))
+    before = fields(shop).get("P-ANY")
+
+    report = shop.import_text(export("4", "x"), skip_bad_rows=True)
+
+    assert (shop.items["P-ANY"].stock, fields(shop)["P-ANY"]) == (4, before)
+    assert "another variant of the product has an error" in warnings(report)
+    assert "missing variants" not in warnings(report)
 
 
 @pytest.mark.parametrize("choices", [[], ["Red", "Gold"]])
@@ -210,17 +266,19 @@ def test_owners_own_field_is_never_replaced(shop, choices):
     assert "the shop keeps its own" in warnings(report)
 
 
-def test_shop_that_is_being_upgraded_gets_no_lists():
-    counted, uncounted = (read(roastery(stock=each)) for each in ("7", ""))
-    for plan in (counted, uncounted):
-        query, _ = plan.begin_comparison(
-            replace=False, dry_run=False, can_schedule=False
-        )
-        while query is not None:
-            query = plan.compare_page(b'{"items": [], "next": null}')
+@pytest.mark.parametrize(("stock", "count"), [("7", 3), ("", 12)])
+def test_shop_that_is_being_upgraded_gets_no_lists(request, stock, count):
+    shop = ImportingShop(versions.V14)
+    request.addfinalizer(shop.stop)
 
-    assert [plan.summary().counts.added for plan in (counted, uncounted)] == [3, 12]
-    assert "being upgraded" in warnings(counted.report(""))
+    reports = [shop.import_text(roastery(stock=stock)) for _ in range(2)]
+
+    assert list(fields(shop).values()) == [None] * count
+    for each in reports:
+        assert ("being upgraded" in warnings(each)) == bool(stock)
+        assert "missing variants" not in warnings(each)
+    with pytest.raises(ApiError, match="being upgraded"):
+        shop.import_text(column("label: Grind | choices: Whole; Filter"))
 
 
 def test_column_needs_no_length_beside_choices(shop):

@@ -127,7 +127,7 @@ class Comparison:
     :param shop_id: the shop's id. It is None if the file does not need it, or if the
         shop cannot yet record imports.
     :param now: the Unix time for which the file's sales are compared.
-    :param can_schedule: whether the shop can store sales with dates, and choices.
+    :param is_upgraded: whether the shop can store sales with dates, and choices.
     :ivar left_out: the valid rows that give no item.
     :ivar wrongly_removed: such an id that the file would remove, and its sheet's name.
     """
@@ -150,9 +150,9 @@ class Comparison:
         shop_id: str | None,
         removed: RemovedItems,
         now: int,
-        can_schedule: bool,
+        is_upgraded: bool,
     ) -> None:
-        self._can_schedule = can_schedule
+        self._is_upgraded = is_upgraded
         self.old_cells = OldCells(parsed, scratch)
         self._drops_old_cells = shop_id is not None
         self.prices = PriceChanges(parsed, decimals)
@@ -180,7 +180,7 @@ class Comparison:
         self._decimals = decimals
         self._reads_all = reads_all or protected_ids is not None
         self._survey = survey
-        self._source = OptionItems(parsed, survey, scratch, can_list=can_schedule)
+        self._source = OptionItems(parsed, survey, scratch, is_upgraded=is_upgraded)
         self.left_out = self._source.left_out
         self._items = copies.apply(iter(self._source))
         self._spellings = OptionSpellings()
@@ -373,7 +373,7 @@ class Comparison:
             item = self._keep_tracking(row, old, item)
             if self._drops_old_cells:
                 item = self.old_cells.drop(row, old, item)
-            item = self._checker.update_sale(row, item, can_schedule=self._can_schedule)
+            item = self._checker.update_sale(row, item, is_upgraded=self._is_upgraded)
             changes = changed_fields(old, item)
             if old is not None and "price" in changes and self._matches_chosen_names:
                 self._repriced_by_name.add(row, row)

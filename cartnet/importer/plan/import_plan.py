@@ -193,7 +193,7 @@ class ImportPlan:
         has_sales: bool = False,
         shipping_classes: Sequence[str] = (),
         shop_id: str | None = None,
-        can_schedule: bool = True,
+        is_upgraded: bool = True,
         home_rates: HomeRates | None = None,
     ) -> tuple[Query, int]:
         """Start comparing afresh. Return the first query and the number of items.
@@ -201,7 +201,7 @@ class ImportPlan:
         :param tax_classes: the classes for which the shop has a rate.
         :param has_sales: whether the shop has any sale.
         :param shipping_classes: the classes that the shop's shipping methods name.
-        :param shop_id: see :class:`Comparison`, also for ``can_schedule``.
+        :param shop_id: see :class:`Comparison`, also for ``is_upgraded``.
         """
         self._parts = iter(())
         if self._slugs:
@@ -227,7 +227,7 @@ class ImportPlan:
             shop_id=shop_id,
             removed=self._removed,
             now=self._now,
-            can_schedule=can_schedule,
+            is_upgraded=is_upgraded,
         )
         self._comparison = self._make_comparison()
         return Query(), self.parsed.item_count

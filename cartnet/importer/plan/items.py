@@ -17,7 +17,7 @@ from cartnet.importer.products.values.categories import (
     those_that_fit,
 )
 from cartnet.importer.rows.text import quoted
-from cartnet.shop.catalogue.details import SEO_FIELDS, ScheduledSale
+from cartnet.shop.catalogue.details import SEO_FIELDS, ScheduledSale, TextField
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
 
@@ -28,7 +28,6 @@ if TYPE_CHECKING:
     from cartnet.importer.plan.old_cells import OldCells
     from cartnet.importer.products.parsed_file import ParsedFile
     from cartnet.shop.catalogue.commands import StagedItem
-    from cartnet.shop.catalogue.details import TextField
     from cartnet.shop.catalogue.results import DescribedItem
 
 _KEPT: Final = Note(
@@ -284,6 +283,8 @@ class ItemChecker:
         if old and old.text_field and item.text_field:
             field = self._merge_text_field(row, old.text_field, item.text_field)
             item = replace(item, text_field=field)
+        elif old and header.source == "WooCommerce" and _decides_choice(old, item):
+            item = replace(item, text_field=TextField())
         if old and old.handle and "handle" not in header.positions:
             # The file's links may be a supplier's, so they replace no old address.
             item = replace(item, handle=None)
@@ -337,17 +338,17 @@ class ItemChecker:
         return replace(item, tax="", tax_class=name)
 
     def update_sale(
-        self, row: int, item: StagedItem, *, can_schedule: bool
+        self, row: int, item: StagedItem, *, is_upgraded: bool
     ) -> StagedItem:
         """Return an item with its sale as the shop would store it now.
 
-        :param can_schedule: False during a rolling upgrade. A running sale then becomes
+        :param is_upgraded: False during a rolling upgrade. A running sale then becomes
             the price, as in the previous release.
         """
         if not item.scheduled_sale:
             return item
         sale = item.scheduled_sale.at(self._now)
-        if can_schedule or not sale:
+        if is_upgraded or not sale:
             return replace(item, scheduled_sale=sale)
         self.findings.add(_UNSCHEDULED, row)
         item = replace(item, scheduled_sale=None)
@@ -505,6 +506,14 @@ class ItemChecker:
 def _would_replace(stored: object, given: object) -> bool:
     """Return whether the shop has a value, and the file gives another."""
     return bool(stored) and given not in (None, stored)
+
+
+def _decides_choice(old: DescribedItem, item: StagedItem) -> bool:
+    """Return whether a row's options decide what customers could choose until now."""
+    field = old.text_field
+    if not (field and field.choices and item.options):
+        return False
+    return all(name in item.options for name in field.label.split(" / "))
 
 
 def _keep_options(old: DescribedItem, item: StagedItem) -> StagedItem:

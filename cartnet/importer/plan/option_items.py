@@ -56,6 +56,11 @@ _REPEATED_CHOICES: Final = Note(
     " value in the old shop, and export again",
     is_warning=True,
 )
+_REPEATED_LIST: Final = Note(
+    "Other variations already stand for the same choices as {items}. All of them stay"
+    " on sale, each with its own price and stock. If they are the same goods, hide one",
+    is_warning=True,
+)
 _READABLE: Final = Note(
     "The file has internal names instead of the values of some options. They were made"
     " readable, so check the options of {items}"
@@ -113,7 +118,7 @@ _VARIANT_FIELDS: Final = (
 class OptionItems:
     """The items to compare with the shop. Several of them may come from one row.
 
-    :param can_list: whether the shop can store a text field with choices.
+    :param is_upgraded: whether the shop can store a text field with choices.
     :ivar left_out: the valid rows that give no item.
     """
 
@@ -123,9 +128,9 @@ class OptionItems:
         survey: OptionSurvey,
         scratch: Connection,
         *,
-        can_list: bool,
+        is_upgraded: bool,
     ) -> None:
-        self._can_list = can_list
+        self._is_upgraded = is_upgraded
         self.findings = Findings(parsed)
         self.left_out = Sample[Remark]()
         self._parsed = parsed
@@ -194,7 +199,8 @@ class OptionItems:
         state = self._survey.state_of(entry)
         if self._survey.keeps_options(state):
             note = _INDIVISIBLE if state is State.INDIVISIBLE else _NOT_SPLIT
-            self.findings.add(note if reading.choices else _NOT_UPDATED, row)
+            if reading.can_split or not reading.choices:
+                self.findings.add(note if reading.choices else _NOT_UPDATED, row)
             return item
         completed = reading.apply(item)
         label = completed.option or ""
@@ -218,7 +224,7 @@ class OptionItems:
             existing = self._survey.variants_of(item.item)
             was_split = existing or (reading.can_split and state is State.SPLIT)
             is_listed = reading.prefers_field and not was_split
-            if is_listed and not self._can_list:
+            if is_listed and not self._is_upgraded:
                 is_listed = False
                 if not reading.can_split:
                     self.findings.add(_NOT_LISTED, row)
@@ -227,11 +233,12 @@ class OptionItems:
                 continue
             if has_invalid_row:
                 self.findings.add(_BESIDE_INVALID_ROW, row)
-                self._replace_row(row, map(InvalidItem, (item.item, *existing)))
+                if reading.can_split:  # Otherwise the row's stock is still imported.
+                    self._replace_row(row, map(InvalidItem, (item.item, *existing)))
                 continue
             item = replace(item, **reading.descriptions)
             if is_listed:
-                self._list_choices(row, item, reading, state, taken)
+                self._list_choices(row, item, reading, state, taken, len(entries))
                 continue
             made = [*split_item(item, reading.choices, reading.fixed, taken, existing)]
             dropped = sorted(existing.keys() - {each.item for each in made})
@@ -251,16 +258,25 @@ class OptionItems:
         reading: OptionReading,
         state: State,
         taken: set[Combination],
+        row_count: int,
     ) -> None:
-        """Give a row's item a text field. Options with only one value stay options."""
-        has_siblings = any(taken)
+        """Give a row's item a text field. Options with only one value stay options.
+
+        :param row_count: the number of the product's rows.
+        """
+        # A row that cannot be split stays, even if it repeats this one's choices.
+        has_siblings = any(taken) or (row_count > 1 and not reading.can_split)
         field = make_text_field(reading.choices, reading.fixed, taken)
-        if not field.choices:
+        if not field.choices and reading.can_split:
             if not self._survey.keeps_options(state):
                 self._leave_out_repeated(row)
                 self._replace_row(row, ())
             return
-        if not item.options:
+        if not field.choices:
+            # Leaving the row out would lose its stock.
+            self.findings.add(_REPEATED_LIST, row)
+            field = make_text_field(reading.choices, reading.fixed, set())
+        elif not item.options:
             # The row's label is only the variation's number in WooCommerce.
             item = relabel(item, ", ".join(field.choices) if has_siblings else "")
         fixed = {

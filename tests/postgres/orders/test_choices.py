@@ -7,6 +7,8 @@ import pytest
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
+from tests.importer.importing_shop import ImportingShop
+from tests.importer.test_choices import GRIND, fields, roastery
 from tests.postgres.market import markets_on
 from tests.postgres.two_processes import TwoProcessTestCase, check_out
 from tests.shop.choices.roastery import Choices, Roastery
@@ -19,6 +21,18 @@ class TestChoices(Choices):
         with markets_on(engine):
             shop = Roastery()
             yield shop
+            shop.stop()
+
+
+def test_an_import_stores_its_lists_once(engine):
+    with markets_on(engine):
+        shop = ImportingShop()
+        try:
+            first, second = (shop.import_text(roastery()) for _ in range(2))
+
+            assert list(fields(shop).values()) == [GRIND] * 3
+            assert (first.added, second.unchanged) == (3, 3)
+        finally:
             shop.stop()
 
 
