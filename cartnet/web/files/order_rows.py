@@ -55,7 +55,7 @@ report instead.
     that of its delivery, such as ``open`` or ``shipped``.
 :column Username, Name, E-mail, Address, Phone, Note: The customer's details and note. A
     guest has no username.
-:column Items: Each line's quantity, name, SKU and personal texts.
+:column Items: Each line's quantity, name, SKU, and personal texts or choices.
 :column Subtotal, Discount, Shipping, Prices include tax: The amounts as on the invoice.
     They add up to ``Total`` if ``Prices include tax`` is ``yes``, and otherwise to
     ``Total`` minus ``Tax``.
@@ -215,9 +215,10 @@ def _source_cells(order: Order) -> tuple[str, ...]:
 
 
 def _format_line(line: ShownLine) -> str:
+    label = f"{line.choice_label}: " if line.choice_label else ""
     # JSON's quoting keeps a customer's text from posing as another line.
     texts = "".join(
-        f" [{each.quantity} \u00d7 {json.dumps(each.text, ensure_ascii=False)}]"
+        f" [{each.quantity} \u00d7 {label}{json.dumps(each.text, ensure_ascii=False)}]"
         for each in line.texts
     )
     return f"{line.quantity} \u00d7 {line.name} ({line.item}){texts}"

@@ -13,9 +13,9 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
-from tests.browser.german_shop import confirm
+from tests.browser.german_shop import card, confirm
 from tests.browser.operator_page import dialog, open_page, save_item, stored
-from tests.browser.order_pages import fetch_order, open_order
+from tests.browser.order_pages import click_action, fetch_order, open_order
 from tests.browser.shops import (
     BERLIN,
     EMAIL,
@@ -168,3 +168,31 @@ def test_swap_carries_only_a_listed_choice(browsers, shop):
     confirm(modal, "Swap")
 
     expect(page.locator(".slip")).to_contain_text(re.compile("Grind.*Whole.*Java-M"))
+
+
+def test_exchange_asks_for_a_choice(browsers, shop):
+    shop.put_item("SUMATRA", "Sumatra", text_field=GRIND)
+    texts = [{"text": "<b>Fine", "quantity": 1}]
+    lines = [{"item": "SUMATRA", "quantity": 1, "texts": texts}]
+    draft = {"lines": lines, "address": BERLIN, "payment_method": "bank_transfer"}
+    order = shop.operator.call("create_order", draft)
+    payment = {"order": order["id"], "amount": order["total"], "reference": "bank"}
+    shop.operator.call("confirm_payment", payment)
+    shop.operator.call("ship_order", {"order": order["id"]})
+    page = open_order(browsers, shop, order)
+    click_action(page, "Exchange")
+    modal = dialog(page, "Exchange items")
+    card(modal, "The customer returns").get_by_label("Sumatra").fill("1")
+    modal.get_by_role("combobox").click()
+    page.keyboard.type("SUMATRA\n")
+    expect(modal.get_by_label("Grind")).to_have_value("")
+
+    click(modal, "Continue")
+    expect(modal).to_contain_text("Make a choice for each")
+    click(modal, "Use the returned choice")
+    expect(modal.get_by_label("Grind")).to_have_value("<b>Fine")
+    modal.get_by_label("Grind").select_option("Whole")
+    confirm(modal, "Continue")
+    confirm(dialog(page, "even exchange"), "Create free order")
+
+    expect(card(page, "1 item")).to_contain_text(re.compile("Grind.*Whole"))

@@ -15,6 +15,7 @@ from cartnet.shop.discounts.tables import CodeUseRow
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates, SwitchTaxTable
+from cartnet.tools.backup.allocations import reallocate
 from cartnet.tools.backup.pending_orders import settle_orders
 from tests.tools.backup.history import USERS, History
 from tests.verification.offline.trade import TERMS
@@ -48,13 +49,23 @@ def test_pending_order_gets_the_tax_tables_rates(trade):
         assert [(order.total, order.tax) for order in orders] == [(1199, 109)]
 
 
-def test_pending_order_keeps_its_choice(trade):
+@pytest.mark.parametrize("is_allocation_lost", [False, True])
+def test_order_keeps_its_choice(trade, is_allocation_lost):
     change = SharedChange(ids=("A",), text_field=TextField("Grind", choices=("Fine",)))
     trade.inventory(ChangeItems(None, None, (change,)))
     trade.groups["s1"](AddToCart("session-of-ann", None, "A", 1, text="Fine"))
-    trade.begin("s1", "ann", {})
+    begun, before = trade.begin("s1", "ann", {}), trade.now
+    if is_allocation_lost:
+        take = messages.allocate_command("id-of-s1", begun, 0, TERMS)
+        take = trade.logs["it"].read(
+            lambda t: allocation.with_lookups(t, take, None, None, begun.text_hashes)
+        )
+        trade.finish(begun, trade.inventory(take))
 
-    with trade.copy() as shop:
+    with trade.copy(it=before) as shop:
+        if is_allocation_lost:
+            [placed] = shop.groups["s1"].objects.select(OrderRow, "TRUE")
+            reallocate(shop.inventory, shop.groups["s1"], "id-of-s1", placed)
         settle_orders(shop, TERMS)
         [order] = shop.groups["s1"].objects.select(OrderRow, "TRUE")
         [taken] = shop.inventory.objects.select(AllocationRow, "TRUE")

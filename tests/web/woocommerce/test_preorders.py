@@ -17,7 +17,7 @@ class PreorderTests(OrdersTestCase):
         self.buy("ring")
         self.write(4, self.bank, set_paid=True)
 
-    def test_a_choice_has_its_label_as_key(self):
+    def test_apps_and_files_show_the_label_of_a_choice(self):
         self.put("bag", stock=10, text_field={"label": "A & B", "choices": ["Fine"]})
         shop, args = self.console.shop, {"item": "bag", "quantity": 2, "text": "Fine"}
         sent = shop.send(shop.shard.leader, "add_to_cart", args, session=self._customer)
@@ -28,6 +28,8 @@ class PreorderTests(OrdersTestCase):
 
         self.assertEqual((entry["key"], entry["value"]), ("A & B 1 (2 of 3)", "Fine"))
         self.assertEqual(entry["display_key"], "A &amp; B 1 (2 of 3)")
+        orders = self.staff("GET", "/orders.csv").body.decode()
+        self.assertIn('(bag) [2 \u00d7 A & B: ""Fine""]', orders)
 
     def test_apps_see_the_order_but_cannot_release_it(self):
         order = self.wc("GET", "orders/4").json

@@ -48,7 +48,7 @@ import { isShippingRefusal, isUnfit, shippingWarnings } from "./exchange_shippin
 
 /**
  * @typedef {Pick<Api.ShownLine, "item" | "name">} NamedItem
- * @typedef {(field: Api.Item["text_field"]) => Api.LineText[]} ReturnedTexts reads the texts of the lines that are returned
+ * @typedef {(field: Api.Item["text_field"]) => Api.LineText[]} ReturnedTexts reads the returned texts that suit a field
  */
 
 /** A list of items, each with a field for its number of units. */
@@ -153,8 +153,11 @@ export function openExchangeDialog(order, context) {
       const id = encodeURIComponent(order.id);
       const quote = await api("POST", `/orders/${id}/exchange-quote`, { body });
       const blank = wanted.lines.find(({ item }) => quote.missing_texts?.includes(item));
-      if (blank)
-        throw new ApiError("bad_request", `Enter a text for each ${isolateText(blank.name)}.`);
+      if (blank) {
+        const hasChoices = wanted.products.get(blank.item)?.text_field?.choices;
+        const request = hasChoices ? "Make a choice" : "Enter a text";
+        throw new ApiError("bad_request", `${request} for each ${isolateText(blank.name)}.`);
+      }
       return quote;
     },
     done: (/** @type {Quote} */ quote) => {
