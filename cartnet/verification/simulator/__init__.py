@@ -55,8 +55,8 @@ import the simulator.
 
 Random simulations leave this code to unit tests and system tests:
 
-- the expiry of guests, second factors, common passwords, password resets, changes and
-  deletions of accounts, changes of staff, and the removal and expiry of tokens;
+- the expiry of guests, second factors, common passwords, password resets, changes of
+  passwords, changes of staff, and the removal and expiry of tokens;
 - payment limits: a method's minimum total and shipping methods, and the limit on unpaid
   units;
 - required contact details, ``merge_cart``, ``view_order``, moving an order back to the

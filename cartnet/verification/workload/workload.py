@@ -12,6 +12,7 @@ from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerks.clerk import Clerk
 from cartnet.verification.workload.clerks.copier import Copier
 from cartnet.verification.workload.clerks.keeper import Keeper
+from cartnet.verification.workload.clerks.leaver import Leaver
 from cartnet.verification.workload.clerks.maker import Maker
 from cartnet.verification.workload.clerks.mover import Mover
 from cartnet.verification.workload.clerks.shipper import Shipper
@@ -69,7 +70,7 @@ class Workload:
     subscribers and a client that sends test writes. Options in the run's profile add
     more clients: ``terms`` adds a merchant and an order feed reader, ``settings`` an
     owner, ``offers`` a marketer, ``imports`` an importer and a subscriber to single
-    items, ``reviews`` a reviewer, and ``books`` an accountant and up to five clerks.
+    items, ``reviews`` a reviewer, and ``books`` an accountant and several clerks.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
@@ -133,7 +134,8 @@ class Workload:
             self._accountant = Accountant(context, profile)
             # An importer's limits assume that the items' size does not change.
             makers = () if profile.imports else (Maker,)
-            for kind in (Clerk, Copier, *makers, Shipper, Swapper, Mover, Keeper):
+            customers = Mover, Keeper, Leaver
+            for kind in (Clerk, Copier, *makers, Shipper, Swapper, *customers):
                 context = self._context(self._register_host(kind.role))
                 self._clerks.append(kind(context, profile))
         self._reviewer: Reviewer | None = None

@@ -10,6 +10,8 @@ def test_keeper_amid_faults() -> None:
     assert_reached(
         "a staff order went to an account",
         "an order was kept on another shard",
+        "a deletion erased an order on another shard",
+        "a deletion overtook keep_order",
         "crash leader",
         minutes=0.2,
         sizes={"lb": 1, "s1": 3, "s2": 3, "it": 1},

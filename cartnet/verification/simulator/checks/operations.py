@@ -100,9 +100,10 @@ def _check_account(
     operation: Operation, tally: Tally, shards: Mapping[str, ShardModel]
 ) -> None:
     created = {
-        name: model.accounts[operation.user][1]
+        name: account[1]
         for name, model in shards.items()
-        if operation.user in model.accounts
+        for accounts in (model.deleted_accounts, model.accounts)
+        if (account := accounts.get(operation.user))
     }
     if operation.outcome == "ok":
         tally.require(

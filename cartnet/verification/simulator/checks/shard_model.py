@@ -45,6 +45,7 @@ class ShardModel(LogModel):
 
     :ivar accounts: each account's password hash, and the idempotency key that created
         the account.
+    :ivar deleted_accounts: the same for the accounts that were deleted.
     :ivar keys: the call for which each (user or staff member, idempotency key) was
         used.
     :ivar orders: the shard's orders and their events.
@@ -64,6 +65,7 @@ class ShardModel(LogModel):
         self.following = FollowingModel(self.orders)
         self._exchanges = ExchangesModel(self.orders, self.following)
         self._owners = OwnersModel(self.orders)
+        self.deleted_accounts: dict[str, tuple[str, str | None]] = {}
         self._sessions: dict[str, str] = {}
         self._created_at: dict[str, int] = {}
         self._epoch = 0
@@ -89,6 +91,9 @@ class ShardModel(LogModel):
             case "change_account":
                 if not is_refused:
                     self._owners.emails[command["username"]] = command["email"] or ""
+            case "delete_account":
+                if not is_refused:
+                    self._delete_account(command["username"])
             case "keep_order":
                 if not is_refused:
                     owner = command.get("alias") or self._sessions[command["session"]]
@@ -221,8 +226,19 @@ class ShardModel(LogModel):
 
         The account must not have any orders.
         """
-        if self._created_at.get(username) != created_at:
-            return
+        if self._created_at.get(username) == created_at:
+            self._remove_user(username)
+
+    def _delete_account(self, username: str) -> None:
+        """Erase an account or an alias. Its orders must fit into one batch."""
+        for name, order in self.orders.known.items():
+            if order.present_owner == username and not order.is_erased:
+                self._anonymise(name)
+        if username in self.accounts:
+            self.deleted_accounts[username] = self.accounts[username]
+            self._remove_user(username)
+
+    def _remove_user(self, username: str) -> None:
         del self.accounts[username], self._created_at[username]
         self.carts.pop(username, None)
         self.keys = {key: call for key, call in self.keys.items() if key[0] != username}

@@ -25,15 +25,14 @@ class Keeper(Clerk):
 
     @override
     async def _enter_order(self) -> None:
-        if not self._has_seen_settings or not await self._sign_in():
+        if not self._has_seen_settings or not await self._sign_in(self.name):
             return
         contact = {"email": f"{self.new_key()}@example.org"}
         if (order := await self._buy_as_guest(contact)) is None:
             return
-        link = {"order": order["id"], "access_key": order["access_key"]}
         added = {"copied_from": order["id"], "ships_with": order["id"]}
         kept, _ = await gather_pair(
-            self._call_as(self.name, "keep_order", link),
+            self._keep(self.name, order),
             self._enter({"contact": contact, **added}),
         )
         if kept is None:
@@ -45,16 +44,20 @@ class Keeper(Clerk):
             stranger = {"order": order["id"], "contact": {"email": "eve@example.org"}}
             await self.call(NAME, "correct_order", stranger, key=self.new_key())
 
-    async def _sign_in(self) -> bool:
-        if self.name not in self._sessions:
-            args = {"username": self.name, "password": "a keeper's password"}
+    async def _keep(self, user: str, order: dict[str, Any]) -> Any:
+        link = {"order": order["id"], "access_key": order["access_key"]}
+        return await self._call_as(user, "keep_order", link)
+
+    async def _sign_in(self, user: str) -> bool:
+        if user not in self._sessions:
+            args = {"username": user, "password": "a keeper's password"}
             for call, key in ("create_account", self.new_key()), ("login", None):
                 done = await self.call(
-                    self.name, call, args, key=key, anonymous=True, keep_retrying=True
+                    user, call, args, key=key, anonymous=True, keep_retrying=True
                 )
             if done.outcome == "ok":
-                self._sessions[self.name] = done.response["session"]
-        return self.name in self._sessions
+                self._sessions[user] = done.response["session"]
+        return user in self._sessions
 
     async def _buy_as_guest(self, contact: dict[str, str]) -> Any:
         guest = (await self.call("", "create_guest", anonymous=True)).response
@@ -64,12 +67,10 @@ class Keeper(Clerk):
         self._sessions[user] = guest["session"]
         line = {"item": item, "quantity": 1}
         await self._call_as(user, "add_to_cart", line, self.new_key())
-        checkout = {
-            "address": {"name": "A", "line1": "1 Main St", **ADDRESSES[0]},
-            "contact": contact,
-            "shipping_method": "pickup",
-            "payment_method": "bank_transfer",
-        }
+        address = {"name": "A", "line1": "1 Main St", **ADDRESSES[0]}
+        checkout: dict[str, Any] = {"address": address, "contact": contact}
+        if self._has_seen_settings:
+            checkout |= {"shipping_method": "pickup", "payment_method": "bank_transfer"}
         return await self._call_as(user, "checkout", checkout, self.new_key())
 
     async def _enter(self, more: dict[str, Any]) -> None:
