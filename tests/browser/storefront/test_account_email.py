@@ -32,15 +32,21 @@ from tests.system.conditions import eventually
 PHONE = 360
 
 
+@pytest.fixture(scope="module", params=["replicas", "postgresql"])
+def engine_name(request) -> str:
+    return request.param
+
+
 @pytest.fixture(scope="module")
-def smtp() -> Iterator[SmtpServer]:
+def smtp(engine_name: str) -> Iterator[SmtpServer]:
+    """Yield a mail server for one engine's shop, as both use the same usernames."""
     server = SmtpServer()
     yield server
     server.stop()
 
 
-@pytest.fixture(scope="module", params=["replicas", "postgresql"])
-def shop(request, shop_folders, smtp: SmtpServer) -> Iterator[ShopHelper]:
+@pytest.fixture(scope="module")
+def shop(request, engine_name, shop_folders, smtp: SmtpServer) -> Iterator[ShopHelper]:
     extra = (
         "[shop]\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
@@ -48,7 +54,7 @@ def shop(request, shop_folders, smtp: SmtpServer) -> Iterator[ShopHelper]:
     )
     folder = shop_folders.mktemp("account-email") / "cluster"
     groups, options = UNREPLICATED, {"console": True, "extra": extra}
-    if request.param == "postgresql":
+    if engine_name == "postgresql":
         engine = request.getfixturevalue("server").database(folder.parent.name)
         groups, options = {"lb": 1}, options | {"engine": engine}
     with temporary_cluster(folder, groups, **options) as cluster:
