@@ -41,6 +41,18 @@ def test_a_group_that_the_sales_have_no_room_for_changes_nothing(monkeypatch):
     assert shop.item().group is None
 
 
+def test_renaming_a_group_brings_no_sale_from_a_hidden_variant():
+    shop = HatShop()
+    shop.put("old", 1000, group="Cap", category="Clearance", hidden=True)
+    shop.put("new", 1000, group="Cap")
+    shop.sale(categories=("Clearance",))
+
+    changes = (SharedChange(ids=("new", "old"), group="Beanie"),)
+    shop.do(commands.ChangeItems(None, None, changes))
+
+    assert (shop.item("new").group, shop.item("new").price) == ("Beanie", 1000)
+
+
 def test_nothing_passes_on_in_the_log_of_an_earlier_release():
     shop = HatShop(versions.V14)
     shop.sale(items=("hat",))

@@ -53,8 +53,11 @@ def pass_on_details(
     edit: Edit, leaving: Sequence[ItemRow], remaining: Sequence[ItemRow]
 ) -> Iterator[StagedItem]:
     """Yield the changes that give a product the details that it would lose."""
+    # A hidden variant that only follows its product to a new group takes nothing away.
+    staying = {row.item for row in remaining}
+    lost = [row for row in leaving if not (row.hidden and row.item in staying)]
     heirs = _describe(edit.tables, _list_heirs(remaining))
-    donors = _describe(edit.tables, sorted(leaving, key=succession.rank))
+    donors = _describe(edit.tables, sorted(lost, key=succession.rank))
     inherited: dict[str, Any] = {}
     for names in _DETAILS:
         donor = _find_holder(donors, names)
