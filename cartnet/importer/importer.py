@@ -214,7 +214,7 @@ class Importer:
             copies = (await self._send(FIND_PICTURE_COPIES(urls=tuple(urls)))).copies
 
     async def _find_removed_items(self) -> bool:
-        """Tell the plan which exported items were removed. Return True if any were."""
+        """Tell the plan which of its items were removed. Return True if any were."""
         removed: tuple[str, ...] = ()
         has_found_any = False
         while ids := await self._plan.run(ImportPlan.next_missing_ids, removed):

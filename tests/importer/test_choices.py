@@ -316,7 +316,7 @@ def test_export_round_trips(shop):
 
     assert shop.import_text(exported).changed == 0
     shop.import_text("id,name,price\nown,Own,1.00\n", replace=True)
-    shop.import_text(exported, replace=True)
+    shop.import_text(exported, replace=True, all_cells=True)
 
     assert shop.items == before
 

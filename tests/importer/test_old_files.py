@@ -272,3 +272,35 @@ def test_only_staff_learn_which_items_were_removed(stale):
 
     assert look_up(all=True)["removed"] == ["lamp"]
     assert "removed" not in look_up()
+
+
+@pytest.mark.parametrize("digest", ["absent", "empty", "damaged"])
+def test_export_without_a_valid_digest_does_not_bring_back_a_removed_item(digest):
+    shop = LampShop(LIST + "vase,Vase,20.00,1\n")
+    if digest == "absent":
+        data = CsvExport(2).format(DescribedItems(tuple(shop.items.values()), None))
+    else:
+        cell = b'"abc"' if digest == "damaged" else b""
+        data = shop.export_as(None).rstrip().rpartition(b",")[0] + b"," + cell
+    shop.ask("remove_item", shop.operator, item="vase")
+
+    report = shop.import_text(data)
+
+    assert list(shop.items) == ["lamp"]
+    assert "These products were removed after the export" in texts(report)
+    shop.import_text(data, all_cells=True)
+    assert shop.items["vase"].stock == 1
+
+
+@pytest.mark.parametrize("text", [LIST, FEED, shopify()])
+def test_other_files_name_the_removed_items_that_they_bring_back(text):
+    shop = LampShop(LIST.replace("lamp", "other"))
+    assert "brings them back" not in texts(shop.import_text(text))
+    shop.ask("remove_item", shop.operator, item="lamp")
+
+    report = shop.import_text(text)
+
+    (notice,) = [each for each in report.notices if "brings them back" in each.text]
+    assert notice.warning
+    assert "lamp" in notice.text.lower()
+    assert shop.items["lamp"].stock == 3

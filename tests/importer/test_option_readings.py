@@ -523,7 +523,7 @@ def test_round_trip_through_the_export(shop, text, columns):
     before, exported = shop.items, shop.export()
     shop.import_text("id,name,price\nown,Own,1.00\n", replace=True)
 
-    shop.import_text(exported)
+    shop.import_text(exported, all_cells=True)
 
     assert shop.items == before
 

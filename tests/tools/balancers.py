@@ -90,6 +90,8 @@ class FakeShop:
             return {"ok": {"items": [], "sold": [], "shop_id": "shop"}}
         if call == "list_items":
             return {"ok": {"revision": 0, "items": self.listed, "next": None}}
+        if call == "get_items":
+            return {"ok": {"revision": 0, "items": []}}
         if self.before:
             return self.before.pop(0)
         if call == "stage_items":

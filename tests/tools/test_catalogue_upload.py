@@ -27,6 +27,9 @@ from tests.tools.catalogue_files import APPLES, import_text, table
 RESPONSE_SECONDS_MAX = 30.0
 """The timeout for each response, long enough to be reached only on failure."""
 
+COMPARING = ["login", "list_sales", "list_items", "get_items"]
+"""The calls that precede the upload of a few new items."""
+
 
 class UploadTests(SynchronousTestCase):
     """Runs imports against a fake balancer, over real sockets."""
@@ -74,7 +77,7 @@ class UploadTests(SynchronousTestCase):
         self.assertEqual((outcome.added, outcome.changed), (count, 0))
         self.assertEqual(len(shop.items), count)
         self.assertEqual(self.revision, shop.revision)
-        self.assertEqual(self.calls()[3:], [*["stage_items"] * 2, "import_items"])
+        self.assertEqual(self.calls()[4:], [*["stage_items"] * 2, "import_items"])
         self.assertEqual(self.progress[-1], Progress("uploading", count, count))
         self.assertEqual(
             shop.items["I1"],
@@ -90,12 +93,14 @@ class UploadTests(SynchronousTestCase):
     def test_check_stages_nothing(self) -> None:
         self.upload(FakeShop(), "id,name,price,weight_grams\nA,A,1.00,9", check=True)
 
-        self.assertEqual(self.calls(), ["login", "list_sales", "list_items"])
+        self.assertEqual(self.calls(), COMPARING)
 
     def test_upgrade_is_not_waited_for(self) -> None:
         """It ends only when the administrator acts."""
+        refusal = error("unavailable", upgrading=True)
         with self.assertRaisesRegex(ToolError, "nothing was imported$"):
-            self.upload(FakeShop(error("unavailable", upgrading=True)))
+            # The second attempt leaves out what an older process cannot store.
+            self.upload(FakeShop(refusal, refusal))
         self.assertEqual(self.paused, [])
 
     def test_lost_connection(self) -> None:
@@ -105,7 +110,7 @@ class UploadTests(SynchronousTestCase):
 
         self.upload(shop)
 
-        before = ["login", "list_sales", "list_items", "stage_items", "import_items"]
+        before = [*COMPARING, "stage_items", "import_items"]
         self.assertEqual(self.calls(), [*before, "login", "import_items"])
         self.assertEqual(self.paused, [RETRY_PAUSE_SECONDS])
 
@@ -171,7 +176,7 @@ class UploadTests(SynchronousTestCase):
         with self.assertRaises(KeyboardInterrupt):
             self.upload(FakeShop(*[{"ok": {}}] * 3))
         calls = ["begin_import", "add_import_items", "cancel_import"]
-        self.assertEqual(self.calls()[3:], calls)
+        self.assertEqual(self.calls()[4:], calls)
 
     def test_first_catalogue(self) -> None:
         """The first import replaces the demo items, but never a shop's own items."""

@@ -13,7 +13,7 @@ Read in this order::
     variant_order.py    keeps new variants in the order of their rows
     items.py            adapts each item to the shop's, and warns of doubtful changes
     old_cells.py        drops the prices and stock of an export that may be outdated
-    removed_items.py    finds the items that were removed after an export
+    removed_items.py    finds the file's items that the shop has removed
     regrouped_rows.py   warns of items that enter or leave a group with a sale or code
     price_changes.py    uses the shop's prices to find a price column that was misread
     damage.py           recognises the SKUs and values that a spreadsheet has damaged

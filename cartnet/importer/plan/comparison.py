@@ -72,6 +72,11 @@ _REMOVED: Final = Note(
     is_warning=True,
     option=("all_cells", "true"),
 )
+_BROUGHT_BACK: Final = Note(
+    "These products were removed from the shop, and this file brings them back. If they"
+    " are no longer for sale, delete their rows",
+    is_warning=True,
+)
 
 _LOOKUPS_AT_ONCE: Final = 32
 _ITEMS_PER_STEP: Final = 10_000
@@ -347,12 +352,11 @@ class Comparison:
                     # remove it.
                     self._record(row, item.item, old, {})
                 continue
-            if old is None and self._checker.applies_only_edits(row):
-                if item.item in self._removed:
-                    self._checker.findings.add(_REMOVED, row)
-                    self._source.leave_out(row, "it was removed after the export")
-                    continue
-                self._removed.add_missing(item.item)
+            was_removed = old is None and self._was_removed(row, item.item)
+            if was_removed and not self._checker.may_bring_back(row):
+                self._checker.findings.add(_REMOVED, row)
+                self._source.leave_out(row, "it was removed after the export")
+                continue
             if old is None:
                 self._similar_ids.add_new(row, item.item)
             if old is None and (not item.name or item.price is None):
@@ -361,6 +365,8 @@ class Comparison:
             if old is None and not self._checker.admits(row, item):
                 self._source.leave_out(row, "its price is 0")
                 continue
+            if was_removed:
+                self._checker.findings.add(_BROUGHT_BACK, row)
             self.valid_rows += 1
             item = self._checker.adapt(row, old, item)
             item = self._checker.classify(row, old, item)
@@ -390,6 +396,13 @@ class Comparison:
                 if self._stock is None and item.track_stock is not False:
                     self._unstocked.add(row, row)
             self._record(row, item.item, old, changes)
+
+    def _was_removed(self, row: int, item_id: str) -> bool:
+        """Return whether a missing item is known as removed, or else note its id."""
+        if self._is_demo and self._checker.may_bring_back(row):
+            return False  # A shop's first import may be huge, and needs no lookups.
+        self._removed.add_missing(item_id)
+        return item_id in self._removed
 
     def _reject_incomplete(self, row: int, item: StagedItem) -> None:
         parsed = self._parsed

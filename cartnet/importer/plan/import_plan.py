@@ -178,7 +178,7 @@ class ImportPlan:
         return [] if self._slugs else self._copies.next_links(self.parsed.table, copies)
 
     def next_missing_ids(self, removed: Sequence[str]) -> list[str]:
-        """Return the next batch of exported ids that the comparison has not found.
+        """Return the next batch of the file's ids that the comparison has not found.
 
         ``removed`` lists the ids of the previous batch whose items were removed. If
         there are any, the caller must compare the file again.

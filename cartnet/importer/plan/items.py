@@ -233,13 +233,16 @@ class ItemChecker:
             self.findings.add(_ZERO_LEFT_OUT, row)
         return not is_refused
 
-    def applies_only_edits(self, row: int) -> bool:
-        """Return whether a row is this shop's own, and only its edits are wanted."""
+    def may_bring_back(self, row: int) -> bool:
+        """Return whether a row may add an item that the shop has removed.
+
+        An export without a valid digest is taken for this shop's own. Until a rolling
+        upgrade has ended, the shop's id is unknown, and every row may.
+        """
         return (
-            self._parsed.header_at(row).digest_column is not None
-            and not self._parsed.options.all_cells
-            and self._parsed.edits.get(str(row)) is not None
-            and not self._is_from_other_shop(row)
+            not (self._own_hash and self._parsed.header_at(row).is_own_export)
+            or bool(self._parsed.options.all_cells)
+            or self._is_from_other_shop(row)
         )
 
     def _is_from_other_shop(self, row: int) -> bool:

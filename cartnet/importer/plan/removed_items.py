@@ -1,8 +1,10 @@
-"""Keeps an edited export from bringing back the items that were removed since.
+"""Finds the items of a file that the shop has removed.
 
-A list of the catalogue omits removed items. So the comparison first collects the
-exported ids that the shop lacks, and is repeated if any of them prove to be removed.
-The others are imported: a restore may have lost them, for example.
+The shop's own export leaves them removed. Any other file brings them back, with a
+warning.
+
+A list of the catalogue omits removed items. So the comparison first collects the ids
+that the shop lacks, and is repeated if any of them prove to be removed.
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ if TYPE_CHECKING:
 
 
 class RemovedItems:
-    """The exported ids that the shop lacks, and whether it has removed them."""
+    """The file's ids that the shop lacks, and whether it has removed them."""
 
     def __init__(self, scratch: Connection) -> None:
         create_empty(scratch, "missing_ids", "id TEXT UNIQUE, is_removed")

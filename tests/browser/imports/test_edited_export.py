@@ -27,10 +27,14 @@ simple,stamp,Stamps,6.50,,none,,,
 
 
 @pytest.fixture
-def grocer(tmp_path: Path) -> Iterator[ShopHelper]:
+def grocer(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[ShopHelper]:
     groups, extra = {"lb": 1, "s1": 1, "it": 1}, "[shop]\ncurrency = EUR\n"
+    engine = ""
+    if getattr(request, "param", None) == "postgresql":
+        engine = request.getfixturevalue("server").database("grocer")
+        groups, extra = {"lb": 1}, f"{extra}[shard:s1]\n"
     with temporary_cluster(
-        tmp_path / "shop", groups, console=True, extra=extra
+        tmp_path / "shop", groups, console=True, extra=extra, engine=engine
     ) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()
@@ -167,6 +171,11 @@ def test_command_line_applies_unedited_cells_on_request(grocer: ShopHelper) -> N
     assert grocer.stock("007") == 5
 
 
+@pytest.mark.parametrize(
+    "grocer",
+    ["replicas", pytest.param("postgresql", marks=pytest.mark.full)],
+    indirect=True,
+)
 def test_removed_product_returns_only_with_unedited_cells(
     chromium: Browser, grocer: ShopHelper
 ) -> None:

@@ -17,8 +17,8 @@ from tests.system.line_clients import LineClient
 from tests.tools.balancers import FakeBalancer
 
 ITEMS = 7 * STAGED_ITEMS_MAX
-REQUESTS = 12
-"""The login, the currency, the sales, the listing, each part, and the commit."""
+REQUESTS = 14
+"""Login, currency, sales, listing, two lookups of new ids, each part, and commit."""
 
 NAMES = ("สบู่มะลิอ่อน", "Синяя кружка 400", "陶瓷馬克杯藍色大號")
 """These names are short enough for 4,000 items with a picture each."""
