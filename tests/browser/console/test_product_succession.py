@@ -102,6 +102,25 @@ def test_only_moving_some_variants_asks_about_their_sale(browsers, shop):
     eventually(lambda: values(shop, ids, "price") == [1000, 800, 800], "it has moved")
 
 
+def test_a_new_variant_joins_its_renamed_product(browsers, shop):
+    ids = add_shirts(shop, price=1000, handle="shirt")
+    put_sale(shop, "Shirts", "20", groups=["Shirt"])
+    page = open_page(browsers, shop, f"items/{ids[0]}")
+    for number, size in enumerate("SML"):
+        click(page, f"Details of {size}")
+        page.get_by_label("Group", exact=True).nth(number).fill("Top")
+    click(page, "Add variant")
+    page.get_by_label("of variant 4").first.fill("XL")
+
+    click(page, "Save")
+
+    page.wait_for_url("**/shirt-xl", timeout=8000)
+    ids = [*ids, "shirt-xl"]
+    for name, value in {"group": "Top", "price": 800, "title": None}.items():
+        assert [stored(shop, item).get(name) for item in ids] == [value] * 4
+    assert stored(shop, ids[0])["handle"] == "shirt"
+
+
 def test_doubtful_values_get_a_warning(browsers, shop):
     shop.put_item("wine", "Wine", preorder_date="2020-01-31")
     page = open_page(browsers, shop, "items/wine", width=390)

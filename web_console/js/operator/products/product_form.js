@@ -243,17 +243,21 @@ export class ProductForm {
     }
     const title = shared.title ?? this.shared.shown.title;
     const group = this.#group;
-    const newGroup = !group && this.variants.length > 1 && (await unusedGroup(title, kept[0].id));
+    const renamed = await this.#findRenamedGroup();
+    const isGrowing = !group && this.variants.length > 1;
+    const newGroup = isGrowing && (renamed || (await unusedGroup(title, kept[0].id)));
+    const isHeadedByGroup = !shared.title && !this.stored.some(({ item }) => item.title);
     const common = {
       ...shared,
-      ...(group && { group }),
+      ...(group && { group: renamed || group }),
+      ...(group && renamed && isHeadedByGroup && { title: renamed }),
       ...(newGroup && { group: newGroup, title }),
     };
     // A product whose variants the shop has sorted so far stays sorted until they are reordered.
     const hasOwnOrder = this.stored.length < 2 || kept.some(({ item }) => item.variant_position);
     if (kept.length > 1 && (this.#isReordered || (hasOwnOrder && kept.some(({ isNew }) => isNew))))
       for (const [index, each] of values.entries()) each.variant_position = index + 1;
-    const leaving = (await isRenaming(kept)) ? [] : kept.filter(({ isLeaving }) => isLeaving);
+    const leaving = renamed === null ? kept.filter(({ isLeaving }) => isLeaving) : [];
     const removed = this.variants.filter(({ isRemoved }) => isRemoved);
     const cleared = clearedValues([...leaving, ...removed], shared);
     const changes = kept.map((variant, index) => [
@@ -272,6 +276,17 @@ export class ProductForm {
       remove: removed.map(({ id }) => id),
       moves: leaving.map(({ item, group: target }) => [item, { ...item, group: target.text }]),
     };
+  }
+
+  /**
+   * Resolve to the group that the whole product gets, including its new variants, or else to null.
+   * It is empty if the product's only variant gets none.
+   */
+  async #findRenamedGroup() {
+    const stored = this.kept.filter(({ isNew }) => !isNew);
+    if (stored.length === 0 || !(await isRenaming(stored))) return null;
+    const { text } = stored[0].group;
+    return text || this.kept.length === 1 ? text : null;
   }
 
   /** Return whether customers can tell the new and the changed variants from the others. */
