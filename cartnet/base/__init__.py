@@ -18,6 +18,7 @@ Read in this order::
     escapes.py         makes untrusted text safe for messages and logs
     folded_text.py     removes case and accents from text, for comparisons
     excerpts.py        shortens a text at a word
+    short_ids.py       shortens an id, and keeps it unique with a hash
     spellings.py       finds probable spellings of one option or value
     arithmetic.py      percentages, and rounding and splitting of amounts
     counters.py        a helper for counting open connections and the like

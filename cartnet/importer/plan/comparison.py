@@ -31,7 +31,6 @@ from cartnet.importer.plan.price_changes import PriceChanges
 from cartnet.importer.plan.regrouped_rows import RegroupedRows
 from cartnet.importer.plan.report import Outcome
 from cartnet.importer.plan.variant_order import number_variants
-from cartnet.importer.products.choices import stem_of_variant
 from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.parsed_file import IMPORT_BAD_ROWS_SHOWN_MAX, ParsedFile
@@ -41,6 +40,7 @@ from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
+from cartnet.shop.catalogue.split_ids import stem_of_variant
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Iterator, Mapping

@@ -14,17 +14,13 @@ from cartnet.importer.fields.notices import Remark, Sample
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.plan.option_survey import State
-from cartnet.importer.products.choices import (
-    make_text_field,
-    relabel,
-    split_item,
-    stem_of_variant,
-)
+from cartnet.importer.products.choices import make_text_field, relabel, split_item
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.option_readings import OptionReading
 from cartnet.importer.products.scratch import create_empty, pack, unpack
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.split_ids import stem_of_variant
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator

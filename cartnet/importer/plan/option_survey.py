@@ -9,14 +9,11 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.importer.products.choices import (
-    Combination,
-    id_stem,
-    stem_of_variant,
-)
+from cartnet.importer.products.choices import Combination
 from cartnet.importer.products.linked_options import is_handle, make_readable
 from cartnet.importer.products.scratch import create_empty, pack, unpack
 from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.split_ids import id_stem, stem_of_variant
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence

@@ -17,7 +17,6 @@ from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.notices import Column, Notice, Sample, abbreviate
 from cartnet.importer.plan.comparison import Query, Summary
 from cartnet.importer.plan.report import Report
-from cartnet.importer.products.choices import stem_of_variant
 from cartnet.importer.products.completion import derive_id
 from cartnet.importer.products.scratch import DiskList, DiskMap
 from cartnet.importer.rows.errors import UnreadableFile
@@ -25,6 +24,7 @@ from cartnet.importer.rows.wxr import read_posts
 from cartnet.shop.api.field_types import ItemId, ItemName, is_valid
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItems, Imported
+from cartnet.shop.catalogue.split_ids import stem_of_variant
 
 NO_SLUGS: Final = Notice(
     "This file has no slugs, so the old addresses of its products will not work. In"

@@ -36,6 +36,7 @@ from cartnet.base.limits import (
     ITEM_NAME_CHARACTERS_MAX,
     LABEL_CHARACTERS_MAX,
 )
+from cartnet.base.short_ids import short_hash, shorten_uniquely
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.products.completion import derive_id
 from cartnet.importer.products.linked_options import without_css_colour
@@ -44,13 +45,14 @@ from cartnet.importer.products.options import (
     option_value,
     platform_options,
 )
-from cartnet.importer.rows.text import short_hash, shorten, shorten_uniquely
+from cartnet.importer.rows.text import shorten
 from cartnet.shop.catalogue.details import (
     CHOICES_MAX,
     ID_SEPARATOR,
     TextField,
     check_choices,
 )
+from cartnet.shop.catalogue.split_ids import id_stem
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -69,9 +71,6 @@ IMPORT_SPLIT_VARIANTS_MAX: Final = 100_000
 """The most variants that an import makes from the choices in all rows of a file. A
 variant counts once more for every 1,000 characters of its description.
 """
-
-STEM_CHARACTERS: Final = 48
-"""The length to which a row's id is shortened in the ids of its variants."""
 
 _COMMA: Final = re.compile(r"(?<!\\),")
 
@@ -135,16 +134,6 @@ def _clean_values(cells: Sequence[str]) -> list[str]:
 
 def _shorten_label(text: str) -> str:
     return shorten(text, LABEL_CHARACTERS_MAX)
-
-
-def id_stem(item_id: str) -> str:
-    """Return the text with which the ids of a row's variants begin."""
-    return shorten_uniquely(item_id, STEM_CHARACTERS)
-
-
-def stem_of_variant(item_id: str) -> str:
-    """Return the :func:`id_stem` of the row that a variant came from, or nothing."""
-    return item_id.rpartition(ID_SEPARATOR)[0]
 
 
 def fits_text_field(choices: Choices) -> bool:

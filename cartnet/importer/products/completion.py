@@ -16,6 +16,7 @@ from cartnet.base.limits import (
     ITEM_NAME_CHARACTERS_MAX,
     LABEL_CHARACTERS_MAX,
 )
+from cartnet.base.short_ids import shorten_uniquely
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.cells.price_remarks import is_on_request
@@ -29,7 +30,7 @@ from cartnet.importer.products.options import (
 from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.structures import STRUCTURES, Product, has_group_keys
 from cartnet.importer.products.variant_rules import RULES_MAX
-from cartnet.importer.rows.text import SCIENTIFIC_ID, one_line, shorten_uniquely
+from cartnet.importer.rows.text import SCIENTIFIC_ID, one_line
 
 if TYPE_CHECKING:
     from sqlite3 import Connection

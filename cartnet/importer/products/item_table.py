@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import msgspec
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX, LABEL_CHARACTERS_MAX
-from cartnet.importer.products.choices import STEM_CHARACTERS, id_stem
+from cartnet.base.short_ids import short_hash, shorten_uniquely
 from cartnet.importer.products.completion import derive_id
 from cartnet.importer.products.option_readings import OptionReading
-from cartnet.importer.rows.text import short_hash, shorten_uniquely
 from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.split_ids import STEM_CHARACTERS, id_stem
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence

@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
+from cartnet.base.short_ids import shorten_uniquely
 from cartnet.importer.fields.product_rows import Note, cell_text
 from cartnet.importer.products.completion import derive_id
-from cartnet.importer.rows.text import SCIENTIFIC_ID, shorten_uniquely
+from cartnet.importer.rows.text import SCIENTIFIC_ID
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

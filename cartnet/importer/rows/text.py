@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from hashlib import sha256
 from typing import Final
 
 from cartnet.base.limits import QUOTED_CHARACTERS_MAX
@@ -19,8 +18,6 @@ SCIENTIFIC_ID: Final = re.compile(r"[0-9][.,][0-9]+E\+[0-9]+", re.IGNORECASE)
 """A long id that a spreadsheet has turned into scientific notation."""
 
 _INVISIBLE: Final = re.compile("[\x00-\x1f\x7f-\x9f\u200b\ufeff]")
-
-_HASH_DIGITS: Final = 8
 
 
 def escape_cell(text: str) -> str:
@@ -67,17 +64,6 @@ def _needs_escaping(text: str) -> bool:
 def shorten(text: str, length: int) -> str:
     """Cut a long text short, and end it with an ellipsis."""
     return text if len(text) <= length else f"{text[: length - 1].rstrip()}\u2026"
-
-
-def shorten_uniquely(text: str, length: int) -> str:
-    """Cut a long text short, and append a hash so that different texts stay apart."""
-    if len(text) <= length:
-        return text
-    return f"{text[: length - _HASH_DIGITS - 1]}-{short_hash(text)}"
-
-
-def short_hash(text: str) -> str:
-    return sha256(text.encode()).hexdigest()[:_HASH_DIGITS]
 
 
 def one_line(text: str) -> str:

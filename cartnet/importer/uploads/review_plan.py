@@ -23,7 +23,6 @@ from itertools import islice
 from typing import Final, NamedTuple
 from zoneinfo import ZoneInfo
 
-from cartnet.importer.products.choices import id_stem
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
 from cartnet.importer.uploads.review_cells import (
@@ -38,6 +37,7 @@ from cartnet.importer.uploads.review_report import ReviewUploadReport
 from cartnet.importer.uploads.review_rows import CommentRow, OldProduct, ReviewFile
 from cartnet.shop.api.field_types import ItemId, ItemName, is_valid
 from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.split_ids import id_stem
 from cartnet.shop.product_reviews.calls import REVIEW_TEXT_CHARACTERS_MAX
 from cartnet.shop.product_reviews.queries import digest_of
 from cartnet.shop.product_reviews.upload_calls import (

@@ -18,6 +18,7 @@ Read in this order::
     size.py             the size of the catalogue, and its limits
     rules.py            changes items and stock in the state machine
     low_stock.py        queues a notice when a sale makes stock run low
+    split_ids.py        the ids of the variants into which an import splits an item
     succession.py       follows a product whose variants are removed or regrouped
     inheritance/        keeps such a product's values, sales and codes
     bulk_changes.py     changes, adds and removes several items in one log entry

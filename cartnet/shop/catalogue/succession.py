@@ -24,6 +24,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.split_ids import id_stem
 from cartnet.shop.catalogue.tables import (
     CatalogueRow,
     ImportedItemRow,
@@ -113,7 +114,7 @@ def rank(item: ItemRow) -> tuple[bool, int, str]:
 
 def _find_split_group(tables: Tables, item: str) -> str:
     """Return the group of the variants that an import has made from an item, if any."""
-    prefix = item + ID_SEPARATOR
+    prefix = id_stem(item) + ID_SEPARATOR
     following = view.page(tables, prefix, 1)
     is_split = following and following[0].item.startswith(prefix)
     return (following[0].item_group or "") if is_split else ""

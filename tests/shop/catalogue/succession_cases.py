@@ -6,13 +6,14 @@ A subclass supplies ``do``, ``read`` and ``wait``.
 from __future__ import annotations
 
 from functools import partial
-from itertools import count
+from itertools import count, product
 
 import msgspec
 
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import commands, import_jobs, rules, succession, view
 from cartnet.shop.catalogue.commands import SharedChange, StagedItem
+from cartnet.shop.catalogue.split_ids import id_stem
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.sales import rules as sales
@@ -257,6 +258,80 @@ class SuccessionCases:
 
                 assert await self.prices(*sizes) == [600, 600]
                 assert await self.values(f"{cap}~~l", "position") == (2,)
+
+    async def split(self, way, fate, item, group):
+        """Split an item into two sizes as the importer does, and return their ids."""
+        ids = [f"{id_stem(item)}~~{size}" for size in "ls"]
+        sizes = dict.fromkeys(ids, new(group=group))
+        if fate == "hidden":
+            await self.apply(way, {item: {"hidden": True}, **sizes})
+        else:
+            await self.apply(way, sizes, (item,))
+        return ids
+
+    async def test_a_split_item_may_have_a_long_id(self):
+        for way, fate in product(WAYS[1:], ("hidden", "removed")):
+            cap = f"{'long' * 12}-{way}-{fate}"
+            await self.add(cap, position=2)
+            await self.sale(way + fate, items=(cap,))
+
+            sizes = await self.split(way, fate, cap, cap)
+
+            assert await self.prices(*sizes) == [600, 600]
+            assert await self.values(sizes[0], "position") == (2,)
+            found = await self.read(
+                lambda t, cap=cap: succession.find_visible_variant(t, view.get(t, cap))
+            )
+            assert found.item == sizes[0]
+
+    async def test_two_split_items_with_long_ids_never_share_a_sale(self):
+        for way in WAYS[1:]:
+            hat, cap = (f"{'long' * 12}-{way}-{name}" for name in ("hat", "cap"))
+            await self.add(hat, cap)
+            await self.sale(way, items=(hat,))
+            sizes = {f"{id_stem(item)}~~s": new(group=way) for item in (hat, cap)}
+
+            await self.apply(way, sizes, (hat, cap))
+
+            assert await self.prices(*sizes) == [600, 1000]
+
+    async def test_a_split_variant_passes_on_what_names_its_id(self):
+        for way, fate in product(WAYS[1:], ("hidden", "removed")):
+            cap = way + fate
+            red, blue, green = (f"{cap}-{each}" for each in ("red", "blue", "green"))
+            await self.add(red, blue, green, group=cap)
+            await self.sale(red, items=(red, blue), excluded_items=(blue,))
+            await self.code(cap.upper(), items=(red,))
+
+            reds = await self.split(way, fate, red, cap)
+            assert await self.prices(*reds, green) == [600, 600, 1000]
+            assert await self.named(cap.upper()) == ((), (red, *reds))
+
+            blues = await self.split(way, fate, blue, cap)
+            assert await self.prices(*blues) == [1000, 1000]
+
+    async def test_a_split_product_can_be_renamed_as_it_gains_a_size(self):
+        for way, stem in product(WAYS[1:], ("", "long" * 12)):
+            cap = stem + way
+            await self.add(cap)
+            sizes = await self.split(way, "hidden", cap, cap)
+            await self.sale(way + stem[:4], groups=(cap,))
+            added = {f"{id_stem(cap)}~~xl": new(group=f"new {cap}")}
+
+            await self.apply(way, moving(sizes, f"new {cap}") | added)
+
+            assert await self.prices(*sizes, *added) == [600] * 3
+
+    async def test_a_full_selection_refuses_the_ids_of_a_split_variant(self):
+        await self.add("red", "blue", group="Cap")
+        await self.sale("caps", items=("red", *map(str, range(199))))
+        sizes = dict.fromkeys(("red~~l", "red~~s"), new(group="Cap"))
+
+        for way in WAYS[1:]:
+            refused = await self.apply(way, sizes, ("red",))
+
+            assert refused.code == "too_large"
+            assert await self.prices("red") == [600]
 
     async def test_variants_can_replace_a_single_item(self):
         await self.add("scarf", position=4, brand="Acme")

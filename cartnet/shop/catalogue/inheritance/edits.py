@@ -4,31 +4,29 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections import defaultdict
-from typing import TYPE_CHECKING, override
+from typing import TYPE_CHECKING, Final, override
 
 from msgspec.structs import replace
 
 from cartnet.shop.catalogue import fields, succession, view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.split_ids import STEM_CHARACTERS, id_stem, stem_of_variant
 from cartnet.shop.catalogue.tables import ImportedItemRow
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Container, Iterable, Mapping, Sequence
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.succession import Product
     from cartnet.shop.catalogue.tables import ImportJobRow, ItemRow
 
+_LAST_CHARACTER: Final = "\U0010ffff"
+
 
 def product_named_by(row: ItemRow) -> Product:
     """Return the product that a row names: its group, or else the item itself."""
     return ("group", row.item_group) if row.item_group else ("item", row.item)
-
-
-def stem_of(item: str) -> str:
-    """Return the id of the item from which an import has split a variant, if any."""
-    return item.rpartition(ID_SEPARATOR)[0]
 
 
 class Edit(ABC):
@@ -49,8 +47,8 @@ class Edit(ABC):
         """Return the ids of the items on which the edit sets a group."""
 
     @abstractmethod
-    def _find_split_group(self, item: str) -> str | None:
-        """Return the group of the variants that the edit splits off an item, if any."""
+    def _find_split_groups(self, item: str) -> Mapping[str, str]:
+        """Return the variants that the edit splits off an item, with their groups."""
 
     def is_leaving(self, row: ItemRow) -> bool:
         """Return whether the edit removes, hides, moves or splits an item."""
@@ -62,17 +60,30 @@ class Edit(ABC):
 
         All its remaining items must go there, and be joined by none but new items.
         """
-        targets = {self._destination(row) for row in self._list_before(product)}
+        before = self._list_before(product)
+        targets = {self._destination(row) for row in before}
         target, *others = [each for each in targets if each] or [product]
         if others or target == product:
             return None
         kind, name = target
         if kind == "item":
             return target
-        origins = {self._origin(item) for item in self._list_joining(name)}
-        if origins - {None, product} or self._list_before(target):
+        ids = {row.item for row in before}
+        stems = {*map(id_stem, ids), *map(stem_of_variant, ids)}
+        joining = [item for item in self._list_joining(name) if item not in ids]
+        if not all(self._is_new(item, stems) for item in joining):
+            return None
+        if self._list_before(target):
             return None
         return target if self.list_remaining(target) else None
+
+    def list_replacements(self, item: str) -> list[str]:
+        """Return the ids of the new variants that take a split item's place."""
+        if succession.is_visible(self._after(item)):
+            return []
+        ids = list(self._find_split_groups(item))
+        existing = {row.item for row in view.get_many(self.tables, ids)}
+        return [each for each in ids if each not in existing]
 
     def list_remaining(self, product: Product) -> list[ItemRow]:
         """Return the variants that a product has after the edit, first to last."""
@@ -96,17 +107,24 @@ class Edit(ABC):
         assert row is not None, "the item exists, or the edit adds it"
         return replace(row, removed=1) if self._removes(item) else row
 
-    def _origin(self, item: str) -> Product | None:
-        """Return the product that an item comes from, or None if it is a new one."""
-        rows = view.get_many(self.tables, [item, stem_of(item)])
-        return product_named_by(rows[0]) if rows else None
+    def _is_new(self, item: str, own_stems: Container[str]) -> bool:
+        """Return whether an item is new, and is not split off another product.
+
+        A shortened stem cannot be looked up, so an unknown one counts as another's.
+        """
+        if view.get_many(self.tables, [item]):
+            return False
+        stem = stem_of_variant(item)
+        if not stem or stem in own_stems:
+            return True
+        return len(stem) < STEM_CHARACTERS and not view.get_many(self.tables, [stem])
 
     def _destination(self, row: ItemRow) -> Product | None:
         """Return the product that an item goes to, or None if it is only removed."""
         new = self._after(row.item)
         may_be_split = not (new.item_group or succession.is_visible(new))
-        if may_be_split and (group := self._find_split_group(row.item)):
-            return "group", group
+        if may_be_split and (groups := self._find_split_groups(row.item)):
+            return "group", groups[min(groups)]
         is_gone = new.removed and new.item_group == row.item_group
         return None if is_gone else product_named_by(new)
 
@@ -124,11 +142,11 @@ class ListedEdit(Edit):
         self._changes = {change.item: change for change in changes}
         self._removed = {row.item for row in removed}
         self._joining: dict[str, list[str]] = defaultdict(list)
-        self._split_groups: dict[str, str] = {}
+        self._split_groups: dict[str, dict[str, str]] = defaultdict(dict)
         for item, change in sorted(self._changes.items()):
             if change.group:
                 self._joining[change.group].append(item)
-                self._split_groups.setdefault(stem_of(item), change.group)
+                self._split_groups[stem_of_variant(item)][item] = change.group
         ids = {*self._changes, *self._removed, *self._split_groups} - {""}
         self.rows = view.get_many(tables, sorted(ids))
 
@@ -145,8 +163,8 @@ class ListedEdit(Edit):
         return self._joining[group]
 
     @override
-    def _find_split_group(self, item: str) -> str | None:
-        return self._split_groups.get(item)
+    def _find_split_groups(self, item: str) -> Mapping[str, str]:
+        return self._split_groups.get(id_stem(item), {})
 
 
 class JobEdit(Edit):
@@ -170,8 +188,14 @@ class JobEdit(Edit):
         return succession.list_imported(self.tables, self._job.number, group)
 
     @override
-    def _find_split_group(self, item: str) -> str | None:
-        following = "number = ? AND item > ? ORDER BY item LIMIT 1"
-        prefix = item + ID_SEPARATOR
-        rows = self.tables.select(ImportedItemRow, following, self._job.number, prefix)
-        return next((row.item_group for row in rows if stem_of(row.item) == item), None)
+    def _find_split_groups(self, item: str) -> Mapping[str, str]:
+        stem = id_stem(item)
+        prefix = stem + ID_SEPARATOR
+        between = "number = ? AND item > ? AND item < ? ORDER BY item"
+        bounds = prefix, prefix + _LAST_CHARACTER
+        rows = self.tables.select(ImportedItemRow, between, self._job.number, *bounds)
+        return {
+            row.item: row.item_group
+            for row in rows
+            if row.item_group and stem_of_variant(row.item) == stem
+        }

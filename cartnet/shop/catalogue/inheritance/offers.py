@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.succession import Product
 
-    _Successors = Mapping[Product, Product]
+    _Successors = Mapping[Product, Sequence[Product]]
     _Rewrite = Callable[[Sequence[Selection], _Successors], list[Selection]]
 
 _TOO_LARGE: Final = stored_rejection(
@@ -29,6 +29,10 @@ _TOO_LARGE: Final = stored_rejection(
     "The sales or the discount codes name too many products to take the new group."
     " Remove a code or a scheduled sale first.",
 )
+
+
+class _SelectionFull(Exception):
+    """A selection has no room for the ids of a split item's variants."""
 
 
 class Offers(NamedTuple):
@@ -58,6 +62,15 @@ def follow(tables: Tables, successors: _Successors) -> Offers | CommandRejected:
     """Return the sales and codes with the names of some products' successors."""
     if not successors:
         return Offers()
+    try:
+        return _rewrite_offers(tables, successors)
+    except _SelectionFull:
+        return _TOO_LARGE
+
+
+def _rewrite_offers(
+    tables: Tables, successors: _Successors
+) -> Offers | CommandRejected:
     codes, length = [], 0
     for code in _list_codes(tables):
         old = discounts.selection_of(code)
@@ -105,7 +118,8 @@ def _add_names(parts: Sequence[Selection], successors: _Successors) -> list[Sele
 
     def widen(part: Selection) -> Selection:
         names = _names_in(part)
-        return _naming(part, names + [successors[n] for n in names if n in successors])
+        added = [each for name in names for each in successors.get(name, ())]
+        return _naming(part, names + added)
 
     return [widen(part) for part in parts]
 
@@ -120,7 +134,11 @@ def _replace_names(
     widened = _add_names(parts, successors)
     is_full = sum(each.entry_count for each in widened) > SELECTION_ENTRIES_MAX
     dropped = {each for each in successors if is_full or each[0] == "group"}
-    return [_naming(p, [n for n in _names_in(p) if n not in dropped]) for p in widened]
+    kept = [_naming(p, [n for n in _names_in(p) if n not in dropped]) for p in widened]
+    before, after = (sum(p.entry_count for p in each) for each in (parts, kept))
+    if after > max(before, SELECTION_ENTRIES_MAX):
+        raise _SelectionFull
+    return kept
 
 
 def _names_in(selection: Selection) -> list[Product]:

@@ -89,13 +89,16 @@ def _plan(
     edit: Edit, rows: Iterable[ItemRow], *, with_details: bool
 ) -> Inheritance | CommandRejected:
     leaving: dict[Product, list[ItemRow]] = defaultdict(list)
+    successors: dict[Product, list[Product]] = {}
     for row in filter(edit.is_leaving, rows):
         leaving[product_named_by(row)].append(row)
-    successors: dict[Product, Product] = {}
+        # A split item passes to its variants' ids, unless it gets a successor below.
+        if ids := edit.list_replacements(row.item):
+            successors["item", row.item] = [("item", each) for each in ids]
     changes: list[StagedItem] = []
     for product, variants in leaving.items():
         if successor := edit.find_successor(product):
-            successors[product] = successor
+            successors[product] = [successor]
         elif product[0] == "item":
             continue
         if remaining := edit.list_remaining(successor or product):
