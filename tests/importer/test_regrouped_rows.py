@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.base import versions
 from tests.importer.importing_shop import ImportingShop, texts
 
 HATS = "id,name,price,group\ns,Hat S,9.00,Hat\nm,Hat M,9.00,Hat\ncap,Cap,9.00,\n"
@@ -26,3 +27,38 @@ def test_only_the_groups_that_an_offer_names_get_a_warning(call, offer):
     assert WARNING not in texts(shop.import_text("id,group\ncap,Cap\ns,Hat\n"))
     assert WARNING in texts(shop.import_text("id,group\ns,Small hat\n"))
     assert WARNING in texts(shop.import_text("id,group\ncap,Hat\n"))
+
+
+def shop_with_a_sale(**options):
+    shop = ImportingShop(**options)
+    shop.import_text(f"{HATS}fez,Fez,9.00,Fez\n")
+    shop.ask("put_sale", shop.operator, sale="Hats", percent="10", groups=["Hat"])
+    shop.run(1)  # The search index catches up.
+    return shop
+
+
+@pytest.mark.parametrize(
+    ("rows", "replace", "follows"),
+    [
+        ("s,Top\nm,Top", False, True),
+        ("s,Top", True, True),
+        ("s,Top", False, False),
+        ("s,Top\nm,Hat", True, False),
+        ("s,Top\nm,Other", False, False),
+        ("s,Fez\nm,Fez", False, False),
+        ("s,Top\nm,Top\ncap,Top", False, False),
+    ],
+)
+def test_only_a_move_that_loses_the_sale_gets_a_warning(rows, replace, follows):
+    shop = shop_with_a_sale()
+
+    report = shop.import_text(f"id,group\n{rows}\n", replace=replace)
+
+    assert shop.ask("get_item", item="s")["price"] == (810 if follows else 900)
+    assert (WARNING in texts(report)) is not follows
+
+
+def test_a_rename_gets_the_warning_during_a_rolling_upgrade():
+    shop = shop_with_a_sale(version=versions.V14)
+
+    assert WARNING in texts(shop.import_text("id,group\ns,Top\nm,Top\n"))
