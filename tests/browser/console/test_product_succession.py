@@ -66,6 +66,9 @@ def test_scarf_hat_and_coat(browsers, shop):
     click(page, "Save")
     page.wait_for_url("**/shawl-blue")
     assert values(shop, ["shawl-blue"], "price") == [1000]
+    moved = page.request.get("/items/shawl", max_redirects=0)
+    assert moved.status == 301
+    assert moved.headers["location"] == "/items/shawl-blue?choose"
 
     page.goto("/operator#items/coat-XS")
     remove_variant(page, "XS")
