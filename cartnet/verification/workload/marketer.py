@@ -35,7 +35,7 @@ class Marketer(Owner):
         steps = [self._change_settings, self._load_tax_table, self._restrict_code]
         steps += [self._change_welcome_code, self._raise_order_number, self._rename]
         steps += [self._change_sales, self._edit_item, self._write_back] * 2
-        steps += [self._schedule_drop, self._regroup, self._regroup]
+        steps += [self._schedule_drop, self._regroup, self._regroup, self._drop_variant]
         while not self.stopping:
             await self.random.choice(steps)()
             await self.pause(self.random.expovariate(1 / self._think_seconds))
@@ -101,6 +101,25 @@ class Marketer(Owner):
         group = self.random.choice(("", "Shirt", "Cap", "Coat"))
         done = await self._write("change_items", items=[{"ids": ids, "group": group}])
         self.tally.reached["items were regrouped"] += done.outcome == "ok"
+
+    async def _drop_variant(self) -> None:
+        """Remove or move the only variant that has its product's categories."""
+        *others, donor = self.scope.items
+        heir, group = self.random.choice(others), self.new_key()
+        categories = self.random.sample(offers.CATEGORIES, 2)
+        for item, (first, *extra) in ((heir, [""]), (donor, categories)):
+            fields = {"group": group, "category": first, "extra_categories": extra}
+            if (await self._write("change_item", item=item, **fields)).outcome != "ok":
+                return
+        if self.random.random() < 0.5:
+            await self._write("remove_item", item=donor)
+        else:
+            await self._write("change_items", items=[{"ids": [donor], "group": ""}])
+        read = await self.read_items()
+        self.tally.reached["a variant inherited a category"] += any(
+            each["id"] == heir and each.get("category") == categories[0]
+            for each in (read.response["items"] if read.outcome == "ok" else ())
+        )
 
     async def _rename(self) -> None:
         category, other = self.random.sample(offers.CATEGORIES, 2)

@@ -25,6 +25,7 @@ def test_leaders_crash_and_clocks_jump() -> None:
         "a checkout was declined with not_shippable",
         "a sale price was written back",
         "a checkout came too early",
+        "a variant inherited a category",
         "a prior price during a merge",
         "a renaming was merging",
         faults=("crash leader", "clock jump"),
