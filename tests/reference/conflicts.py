@@ -356,8 +356,8 @@ CAUSES: Final = (
     Cause(
         "swap_items",
         "shop.swaps.rejections:conflict",
-        "The order has fewer units of `details.item`, or would keep more texts than"
-        " units of it",
+        "The order has fewer units of `details.item`, lacks the `old_texts`, or would"
+        " keep more texts than units of it",
         "too_many_units texts_unclear",
     ),
     Cause(

@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 from cartnet.base import versions
 from cartnet.base.limits import SWAP_LINES_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.annotations import Logged, Omittable, Trusted
@@ -22,10 +23,11 @@ from cartnet.shop.api.field_types import (
     SingleLine,
 )
 from cartnet.shop.carts.calls import check_text_units
-from cartnet.shop.carts.texts import Texts
+from cartnet.shop.carts.texts import LINE_TEXTS_MAX, TextOrEmpty, Texts
 from cartnet.shop.orders.results import PlacedOrder
 
 _SWAPS: Final = list_of(SWAP_LINES_MAX, "objects with item, quantity and to")
+_OLD_TEXTS: Final = list_of(LINE_TEXTS_MAX, "objects with text and quantity", 0)
 
 
 class SwappedUnitsArgs(Arguments, frozen=True):
@@ -40,18 +42,34 @@ class SwappedUnitsArgs(Arguments, frozen=True):
     to: Logged[ItemId]
 
 
+class OldTextArgs(Arguments, frozen=True):
+    """Some swapped units, and the text or choice that they have now.
+
+    :ivar text: Empty for units that have none.
+    """
+
+    text: TextOrEmpty
+    quantity: Quantity
+
+
 class SwapArgs(SwappedUnitsArgs, frozen=True):
     """Some units of an order, and the item that replaces them.
 
     :ivar texts: The new units' personal texts, which are not compared with the item's
         ``text_field``. Without this field, the old units' texts carry over if it is
         clear which they are, and the new item takes them. Send ``[]`` to prevent that.
+    :ivar old_texts: The units that leave a line with different texts. Their quantities
+        add up to ``quantity``. Without this field, the units that have ``texts`` leave.
     """
 
     texts: Texts | None = None
+    old_texts: Annotated[tuple[OldTextArgs, ...], _OLD_TEXTS, Since(versions.V15)] = ()
 
     def __post_init__(self) -> None:
         check_text_units(self.texts or (), self.quantity)
+        units = sum([each.quantity for each in self.old_texts])
+        if self.old_texts and units != self.quantity:
+            raise ValueError("old_texts must have quantities that add up to quantity")
 
 
 def _check_swaps(swaps: Sequence[SwappedUnitsArgs]) -> None:

@@ -30,6 +30,8 @@ class BeginSwap(KeyedCommand, frozen=True, tag="begin_swap"):
         the old units' texts over.
     :ivar any_price: Whether the two items may have different prices today.
     :ivar note: Text that the customer sees.
+    :ivar old_texts: For each swap, the personal texts of the units that leave as JSON,
+        or null if staff have not named them. It is empty if they have named none.
     """
 
     call = "swap_items"
@@ -43,6 +45,7 @@ class BeginSwap(KeyedCommand, frozen=True, tag="begin_swap"):
     by: str
     any_price: bool = False
     note: str | None = None
+    old_texts: Annotated[tuple[str | None, ...], Since(versions.V15)] = ()
 
 
 class SwapBegun(msgspec.Struct, frozen=True):

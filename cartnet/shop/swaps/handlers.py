@@ -12,7 +12,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.errors import LeadershipLostError
-from cartnet.shop.carts.texts import encode_texts
+from cartnet.shop.carts.texts import LineText, encode_texts
 from cartnet.shop.checkout.handlers import ANY_ITEM
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
@@ -141,6 +141,7 @@ def require_key(context: RequestContext) -> str:
 def _build_command(context: RequestContext[SwapItemsArgs]) -> BeginSwap:
     # An older leader never gets `any_shipping`, and must compute the same hash.
     args = replace(context.args, any_shipping=None)
+    old_texts = tuple(map(_encode_old_texts, args.swaps))
     return BeginSwap(
         session=None,
         key=require_key(context),
@@ -152,6 +153,7 @@ def _build_command(context: RequestContext[SwapItemsArgs]) -> BeginSwap:
         by_kind=context.by_kind,
         any_price=args.any_price,
         note=args.note,
+        old_texts=old_texts if any(old_texts) else (),
     )
 
 
@@ -164,6 +166,14 @@ def _encode_given_texts(swap: SwapArgs) -> str | None:
     if swap.texts is None:
         return None
     return encode_texts(swap.texts, swap.quantity) or "[]"
+
+
+def _encode_old_texts(swap: SwapArgs) -> str | None:
+    """Encode a swap's entry of ``BeginSwap.old_texts``."""
+    if not swap.old_texts:
+        return None
+    texts = [LineText(each.text, each.quantity) for each in swap.old_texts if each.text]
+    return encode_texts(texts, swap.quantity) or "[]"
 
 
 def _inventory_down() -> ApiError:

@@ -78,39 +78,50 @@ def swap_lines(
     swaps: Sequence[RequestedSwap],
     texts: Sequence[str | None],
     new_items: Iterable[SwappedItem],
+    old_texts: Sequence[str | None] = (),
 ) -> OrderRow | CommandRejected:
     """Return a placed order with new lines and a new breakdown, or a rejection.
 
     :param texts: See ``BeginSwap.texts``.
+    :param old_texts: See ``BeginSwap.old_texts``.
     """
     lines = _read_lines(order)
     ordered = set(lines)
     described = {each.item: each for each in new_items}
-    for swap, encoded in zip(swaps, texts, strict=True):
+    old_texts = old_texts or [None] * len(swaps)
+    for swap, new, old in zip(swaps, texts, old_texts, strict=True):
         if swap.item not in ordered:
             return rejections.not_ordered(swap.item)
-        given = None if encoded is None else decode_texts(encoded)
-        if rejection := _move(lines, swap, given, described[swap.to]):
+        given = None if new is None else decode_texts(new)
+        leaving = None if old is None else decode_texts(old)
+        if rejection := _move(lines, swap, given, leaving, described[swap.to]):
             return rejection
     swapped = _with_lines(order, sorted(lines.values(), key=lambda ln: ln.position))
     return _check_limits(swapped.lines) or swapped
 
 
 def _move(
-    lines: dict[str, _Line], swap: RequestedSwap, given: Texts | None, to: SwappedItem
+    lines: dict[str, _Line],
+    swap: RequestedSwap,
+    given: Texts | None,
+    leaving: Texts | None,
+    to: SwappedItem,
 ) -> CommandRejected | None:
     """Move one swap's units to the line of their new item.
 
     :param given: The texts that staff have entered for the new units, if any.
+    :param leaving: The texts of the units that leave, if staff have named them.
     """
     old = lines.get(swap.item)
     if old is None or old.quantity < swap.quantity:
         return rejections.conflict("too_many_units", item=swap.item)
+    if leaving and _without(leaving, old.texts):
+        return rejections.conflict("texts_unclear", item=swap.item)
     if swap.quantity == old.quantity:
         moved = lines.pop(swap.item)
     else:
         position = max([line.position for line in lines.values()]) + 1
-        moved, rest = _split(old, swap.quantity, given or (), position)
+        moved, rest = _split(old, swap.quantity, given or (), leaving, position)
         if count_units(rest.texts) > rest.quantity:
             return rejections.conflict("texts_unclear", item=swap.item)
         lines[swap.item] = rest
@@ -134,16 +145,22 @@ def _move(
     return None
 
 
-def _split(line: _Line, units: int, given: Texts, position: int) -> tuple[_Line, _Line]:
+def _split(
+    line: _Line, units: int, given: Texts, leaving: Texts | None, position: int
+) -> tuple[_Line, _Line]:
     """Split a line into a new one with ``units`` units, and the rest.
 
     :param given: The texts that staff have entered for those units. If the line has
         several texts, these tell which of them leave it.
+    :param leaving: The texts that those units have now. They decide before ``given``.
     """
     part_charge, rest_charge = _split_charge(line, units)
     has_one_text = line.texts and line.texts[0].quantity == line.quantity
-    moved = (LineText(line.texts[0].text, units),) if has_one_text else ()
-    kept = _without(line.texts, moved or given)
+    if leaving is None:
+        moved: Texts = (LineText(line.texts[0].text, units),) if has_one_text else ()
+        kept = _without(line.texts, moved or given)
+    else:
+        moved, kept = leaving, _without(line.texts, leaving)
     return (
         replace(
             line, position=position, quantity=units, charge=part_charge, texts=moved

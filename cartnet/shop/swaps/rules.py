@@ -109,6 +109,7 @@ def begin(
         int(command.any_price),
         command.note,
         _encode(command.texts),
+        old_texts=_encode(command.old_texts) if command.old_texts else None,
     )
     tables.add(row)
     tables.put(replace(order, pending_swap=index))
@@ -138,7 +139,7 @@ def _check(
     # items, so assume the worst case for the limit on texts: that they accept them all.
     texts = tuple([each.text for ln in order.lines for each in decode_texts(ln.texts)])
     items = [SwappedItem(swap.to, "", choices=texts) for swap in command.swaps]
-    trial = swap_lines(order, command.swaps, command.texts, items)
+    trial = swap_lines(order, command.swaps, command.texts, items, command.old_texts)
     return trial if isinstance(trial, CommandRejected) else None
 
 
@@ -170,7 +171,9 @@ def finish(
     if isinstance(decision, Swapped):
         return _replace_items(tables, index, now, order, row, decision)
     refusal = _encode(rejections.from_decision(decision))
-    refused = replace(row, state="refused", note=None, texts=None, refusal=refusal)
+    refused = replace(
+        row, state="refused", note=None, texts=None, old_texts=None, refusal=refusal
+    )
     tables.put(order)
     tables.put(refused)
     return refused
@@ -187,7 +190,8 @@ def _replace_items(
     """Rewrite an order's lines, record the event, and replace any invoice."""
     assert row.texts is not None, "the swap is pending"
     texts = _decode_texts(row.texts)
-    order = swap_lines(before, _requested(row), texts, decision.items)
+    old_texts = _decode_texts(row.old_texts or "[]")
+    order = swap_lines(before, _requested(row), texts, decision.items, old_texts)
     assert isinstance(order, OrderRow), "the lines have not changed since the check"
     order = _with_preorders(tables, order, before, decision.items)
     order = _with_delivery_time(order, decision)
@@ -199,6 +203,7 @@ def _replace_items(
         swaps=_encode(swaps),
         note=None,
         texts=None,
+        old_texts=None,
         change=order.changes + 1,
         earlier_lines=_encode([_without_texts(line) for line in before.lines]),
         earlier_breakdown=before.breakdown,

@@ -82,6 +82,19 @@ def test_scarf_hat_and_coat(browsers, shop):
     expect(page.get_by_text("Warm", exact=True)).to_be_visible()
 
 
+def test_a_sale_names_each_product_once(browsers, shop):
+    shop.put_item("COF-1", "Geisha, small", group="Geisha", option="small")
+    shop.put_item("mug", "Mug")
+    selection = {"groups": ["Geisha"], "items": ["COF-1", "mug"]}
+    exclusions = {"excluded_groups": ["Cap"], "excluded_items": ["cap"]}
+    put_sale(shop, "Cold days", "10", **selection, **exclusions)
+
+    page = open_page(browsers, shop, "discounts")
+
+    hints = page.get_by_role("row", name="Cold days").locator(".hint")
+    expect(hints).to_have_text(["Geisha and mug", "Except Cap"])
+
+
 def test_only_moving_some_variants_asks_about_their_sale(browsers, shop):
     ids = add_shirts(shop, price=1000, handle="shirt", seo_title="Buy")
     put_sale(shop, "Shirts", "20", groups=["Shirt"])

@@ -119,13 +119,14 @@ def test_choice_from_card_to_slip(browsers, shop):
     set_field(shop, "KENYA", label="Renamed", choices=["Whole", "Moka"])
     console = open_order(browsers, shop, order)
     expect(console.locator(".text-label, .slip-label")).to_have_text(["Grind"] * 2)
-    click(console, "Correct text")
-    modal = dialog(console, "Correct the text")
+    click(console, "Change choice")
+    modal = dialog(console, "Change the choice")
     expect(modal.get_by_label("Renamed").last).to_have_value("<b>Fine")
     modal.get_by_label("Renamed").first.select_option("Moka")
     confirm(modal, "Save")
     texts = fetch_order(shop, order)["lines"][0]["texts"]
     assert [each["text"] for each in texts] == ["Moka", "<b>Fine"]
+    expect(card(console, "History")).to_contain_text("Choice changed")
 
 
 def test_control_follows_the_variant_and_the_owner(browsers, shop):
@@ -168,6 +169,32 @@ def test_swap_carries_only_a_listed_choice(browsers, shop):
     confirm(modal, "Swap")
 
     expect(page.locator(".slip")).to_contain_text(re.compile("Grind.*Whole.*Java-M"))
+
+
+def test_swap_asks_which_units_leave(browsers, shop):
+    add_bags(shop, "Cuba", S=GRIND, M=GRIND)
+    whole, filtered = [{"text": text, "quantity": 1} for text in GRINDS[:2]]
+    texts = [whole, filtered | {"quantity": 2}]
+    lines = [{"item": "Cuba-S", "quantity": 3, "texts": texts}]
+    draft = {"lines": lines, "address": BERLIN, "payment_method": "bank_transfer"}
+    order = shop.operator.call("create_order", draft)
+    page = open_order(browsers, shop, order)
+    click(page, "Edit order")
+    click(page, re.compile("^Swap an item"))
+    modal = dialog(page, "Swap items")
+    modal.get_by_role("radio", name="Cuba (M)").check()
+
+    for field in modal.get_by_label("Units to swap").all():
+        field.fill("0")
+    click(modal, "Swap")
+    expect(modal).to_contain_text("Enter 1 or more in one of these fields.")
+    modal.get_by_label(re.compile("Units to swap.*Filter")).fill("1")
+    expect(modal.get_by_label("Grind")).to_have_value("Filter")
+    modal.get_by_label("Grind").select_option("Whole")
+    confirm(modal, "Swap")
+
+    swapped = fetch_order(shop, order)["lines"]
+    assert [line["texts"] for line in swapped] == [[whole, filtered], [whole]]
 
 
 def test_exchange_asks_for_a_choice(browsers, shop):

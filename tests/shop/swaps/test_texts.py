@@ -53,6 +53,30 @@ def test_staff_say_which_of_different_texts_moves(shop):
     assert texts(swapped) == {"M": {"Bert": 1}, "L": {"Anne": 1}}
 
 
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ("Bert", None, {"M": {"Anne": 1}, "L": {"Bert": 1}}),
+        ("Bert", [], {"M": {"Anne": 1}}),
+        ("Bert", given("Anne"), {"M": {"Anne": 1}, "L": {"Anne": 1}}),
+        ("", given("Anne"), {"M": {"Anne": 1, "Bert": 1}, "L": {"Anne": 1}}),
+    ],
+)
+def test_old_texts_name_the_units_that_leave(shop, old, new, expected):
+    order = buy(shop, "Anne", "Bert", M=1)
+
+    swapped = shop.swap(order, units(old_texts=given(old), texts=new))
+
+    assert texts(swapped) == expected
+
+
+@pytest.mark.parametrize("old", [["Carl"], [""], ["Anne", "Anne"]])
+def test_old_texts_must_be_on_the_line(shop, old):
+    swap = units(quantity=len(old), old_texts=given(*old))
+
+    assert reason_of(shop.swap, buy(shop, "Anne", "Bert"), swap) == "texts_unclear"
+
+
 def test_texts_of_merged_lines_are_added_up(shop):
     order = shop.swap(buy(shop, "Anne", "Anne"))
 
@@ -91,8 +115,9 @@ def test_earlier_events_keep_the_texts_of_other_lines(shop):
 
 def test_no_text_outlives_an_erasure(shop):
     order = buy(shop, "Anne", "Anne")
-    shop.swap(order, units(texts=given("Bert")))
-    assert reason_of(shop.swap, order, units(to="book", texts=given("Carl")))
+    shop.swap(order, units(old_texts=given("Anne"), texts=given("Bert")))
+    refused = units(to="book", old_texts=given("Anne"), texts=given("Carl"))
+    assert reason_of(shop.swap, order, refused)
     shop.staff("cancel_order", order=order["id"])
     shop.staff("confirm_refund", order=order["id"])
 

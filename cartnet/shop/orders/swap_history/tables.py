@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Annotated, Final
 
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since, stored
 
 IS_PENDING: Final = "state = 'pending'"
 """The SQL condition for a swap that awaits the inventory's decision."""
@@ -32,6 +33,7 @@ class OrderSwapRow(msgspec.Struct, frozen=True, gc=False):
     :ivar earlier_breakdown: The order's breakdown before it.
     :ivar slots: The JSON of each item's ``ShownLine.slot`` after it.
     :ivar refusal: If it was refused, the JSON of the rejection that a retry gets.
+    :ivar old_texts: While it is pending, the JSON of ``BeginSwap.old_texts``, if any.
     """
 
     order_index: int
@@ -47,3 +49,4 @@ class OrderSwapRow(msgspec.Struct, frozen=True, gc=False):
     earlier_breakdown: str | None = None
     slots: str | None = None
     refusal: str | None = None
+    old_texts: Annotated[str | None, Since(versions.V15)] = None

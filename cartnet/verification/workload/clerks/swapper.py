@@ -98,6 +98,10 @@ class Swapper(Copier):
             swaps.append({"item": line["item"], "quantity": units, "to": to})
             if random.random() < 0.2:
                 swaps[-1]["texts"] = []
+            # A choice shows that the upgrade has ended, which `old_texts` waits for.
+            if units == 1 and line.get("choice_label") and line.get("texts"):
+                text = random.choice(line["texts"])["text"]
+                swaps[-1]["old_texts"] = [{"text": text, "quantity": 1}]
         return swaps
 
     async def _add(self, order: _Order) -> None:

@@ -8,8 +8,9 @@ import { describeItem, itemSearch, stockWords } from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
 import { carriedTexts, LineTexts } from "../personal_text/line_texts.js";
 import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
-import { integerField, reportEdit } from "../widgets/fields.js";
+import { reportEdit } from "../widgets/fields.js";
 import { attempt } from "../widgets/requests.js";
+import { LeavingUnits } from "./leaving_units.js";
 
 const VARIANTS_LISTED_MAX = 200;
 
@@ -36,14 +37,7 @@ export class SwapLine {
   constructor(line, seesHidden, isOnly) {
     this.line = line;
     this.seesHidden = seesHidden;
-    this.quantity = integerField("", "Units to swap", {
-      min: 1,
-      max: line.quantity,
-      value: String(line.quantity),
-      unit: `of ${formatInteger(line.quantity)}`,
-      missing: "Enter 1 or more.",
-      oninput: () => this.#onQuantity(),
-    });
+    this.quantity = new LeavingUnits(line, () => this.#onQuantity());
     this.keep = h(
       "button",
       { type: "button", class: "link-button", onclick: () => this.#keep() },
@@ -68,7 +62,12 @@ export class SwapLine {
   get swap() {
     if (!this.to) return null;
     const texts = this.#texts?.texts ?? [];
-    return { item: this.line.item, quantity: this.quantity.value, to: this.to.id, texts };
+    const { value: quantity, units, isMixed } = this.quantity;
+    const swap = { item: this.line.item, quantity, to: this.to.id, texts };
+    // The server knows the old texts if all units leave, or if they keep their texts.
+    const areKept = JSON.stringify(texts) === JSON.stringify(this.quantity.texts);
+    const isClear = !isMixed || quantity === this.line.quantity || areKept;
+    return isClear ? swap : { ...swap, old_texts: units };
   }
 
   /** Today's prices if they are known to differ, in the form of the refusal `price_differs`. */
@@ -80,10 +79,17 @@ export class SwapLine {
 
   /** Show the errors of the fields, and return the first invalid one. */
   findInvalidField() {
-    const fields = this.to ? [this.quantity, ...(this.#texts?.fields ?? [])] : [];
-    const [invalid] = fields.filter((field) => field.read() === null);
+    if (!this.to) return undefined;
+    const [invalidText] = (this.#texts?.fields ?? []).filter((field) => field.read() === null);
+    const invalid = this.quantity.findInvalidField() ?? invalidText;
     if (invalid) this.element.open = true;
     return invalid;
+  }
+
+  get #advice() {
+    return this.line.choice_label
+      ? " To change only the choice, close this dialog, and click “Change choice”."
+      : "";
   }
 
   async #loadVariants() {
@@ -94,7 +100,7 @@ export class SwapLine {
       const variants = await findOtherVariants(this.#ordered, this.seesHidden);
       for (const variant of variants) this.#offer(variant);
       if (variants.length > 0) this.#status.remove();
-      else setText(this.#status.firstChild, "This product has no other variants.");
+      else setText(this.#status.firstChild, `This product has no other variants.${this.#advice}`);
     }, showReadErrorIn(this.#status));
   }
 
@@ -121,20 +127,26 @@ export class SwapLine {
   }
 
   #choose(/** @type {Item} */ item) {
-    const { texts = [], choice_label: choiceLabel } = this.line;
     const { text_field: field } = item;
-    const ordered = carriedTexts(texts, Boolean(choiceLabel), field);
     const hadChoices = Boolean(this.to?.text_field?.choices);
     const entered = carriedTexts(this.#texts?.texts ?? [], hadChoices, field);
     this.to = item;
     this.#texts = field ? new LineTexts(item, this.quantity) : null;
+    this.#showTexts(entered);
+    this.#followQuantity();
+  }
+
+  /** Show the new units' texts. Unless staff have entered any, they are the old units' texts. */
+  #showTexts(/** @type {Api.LineText[]} */ entered = []) {
+    const isChoice = Boolean(this.line.choice_label);
+    const texts = this.quantity.isMixed ? this.quantity.texts : (this.line.texts ?? []);
+    const ordered = carriedTexts(texts, isChoice, this.to?.text_field);
     const carried = entered.length > 0 ? entered : ordered;
-    if (carried.length > 0) this.#texts?.showValue(carried);
-    const dropped = choiceLabel
+    this.#texts?.showValue(carried.length > 0 ? carried : [{ quantity: 1 }]);
+    const dropped = isChoice
       ? warningNotice("A choice is dropped", "The new item does not offer it.")
       : warningNotice("The personal text is dropped", "The new item takes no text.");
     setChildren(this.#textArea, ordered.length < texts.length && dropped, this.#texts?.element);
-    this.#onQuantity();
   }
 
   #keep() {
@@ -145,8 +157,13 @@ export class SwapLine {
     reportEdit(this.element);
   }
 
-  /** Let a single text that all of the line's units share follow the number of swapped units. */
   #onQuantity() {
+    if (this.quantity.isMixed) this.#showTexts();
+    this.#followQuantity();
+  }
+
+  /** Let a single text that all of the line's units share follow the number of swapped units. */
+  #followQuantity() {
     const { value: quantity } = this.quantity;
     const [text, ...others] = this.#texts?.texts ?? [];
     const isShared = this.line.texts?.[0].quantity === this.line.quantity;

@@ -43,8 +43,7 @@ export function explainRefusal({ code, message, details }, mayRefund, nameOf) {
     too_many_units:
       "The order has fewer units of this item now. Close this dialog, and start again.",
     texts_unclear:
-      "It is unclear which personal texts stay on the old item. Close this dialog, use “Correct " +
-      "text” to remove those of the units that you swap, and start again.",
+      "This order's texts or choices have changed. Close this dialog, and start again.",
     stock_record_missing: `The shop has lost its record of this order's stock, as can happen after a recovery. ${instead}`,
   };
   return texts[details.reason] ?? message;

@@ -23,7 +23,7 @@ import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog
 import { loadCountries } from "../widgets/place_fields.js";
 import { updateOrder } from "./order_api.js";
 import { nameLinkedOrders } from "./order_copies.js";
-import { isGuest, isPickup, orderName } from "./order_labels.js";
+import { isGuest, isPickup, orderName, textWording } from "./order_labels.js";
 
 const ADDRESS_LABELS = {
   name: "Name",
@@ -75,7 +75,7 @@ export function textSteps(order) {
   const isPersonal =
     lines.some(({ texts }) => texts) || changes.some(({ what }) => what === "text_corrected");
   const run = (done, { account }) => correctTexts(order, account, done);
-  return isOpen && isPersonal ? [step("texts", "Correct text …", run)] : [];
+  return isOpen && isPersonal ? [step("texts", `${textWording(order).button} …`, run)] : [];
 }
 
 /** Return the steps for the card "Shipping". */
@@ -204,10 +204,10 @@ async function correctTexts(order, account, done) {
   };
   const field = { name: "lines", input: editors[0]?.list.fields[0].input, read };
   openFormDialog({
-    title: `Correct the text of order ${orderName(order)}`,
+    title: `${textWording(order).title} of order ${orderName(order)}`,
     notice:
       order.delivery === "packed" &&
-      h("p", { class: "notice warn" }, "This order is packed, so its items may have the old text."),
+      h("p", { class: "notice warn" }, "This order is packed, so check the items in its parcel."),
     description: "The price does not change. If you have printed the packing slip, print it again.",
     fields: field.input ? [field] : [],
     content: editors.map(({ line, list }) =>

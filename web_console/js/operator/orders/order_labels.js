@@ -288,6 +288,20 @@ export function changeLabels(order) {
     ...CHANGE_LABELS,
     ...(isPickup(order) && PICKUP_LABELS),
     ...(order.delivery === "returned" && { cancelled: "Returned" }),
+    text_corrected: textWording(order).change,
+  };
+}
+
+/** Return the wording for correcting an order's personal texts, its choices, or both. */
+export function textWording(/** @type {Pick<Api.Order, "lines">} */ { lines }) {
+  if (!lines.some((line) => line.choice_label))
+    return { button: "Correct text", title: "Correct the text", change: "Personal text corrected" };
+  if (!lines.some((line) => line.texts && !line.choice_label))
+    return { button: "Change choice", title: "Change the choice", change: "Choice changed" };
+  return {
+    button: "Change choice or text",
+    title: "Change a choice or text",
+    change: "Choice or text changed",
   };
 }
 
@@ -326,7 +340,7 @@ export const CHANGE_LABELS = {
   delayed: "New date announced",
   tracked: "Tracking number added",
   corrected: "Details corrected",
-  text_corrected: "Personal text corrected",
+  text_corrected: "Choice or text changed",
   swapped: "Items swapped",
   confirmation_resent: "Confirmation sent again",
   extended: "Payment deadline extended",

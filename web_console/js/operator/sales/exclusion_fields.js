@@ -3,7 +3,7 @@
 
 import { CATEGORY_SEPARATOR } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
-import { describeSelection, NameFields } from "./selection_fields.js";
+import { NameFields, selectionHint } from "./selection_fields.js";
 
 /** @typedef {import("./selection_fields.js").Names} Names */
 
@@ -17,10 +17,10 @@ const exclusionsOf = (sale) => ({
   items: sale?.excluded_items ?? [],
 });
 
-/** Describe a sale's exclusions, as in "Except Vouchers", or return "" if it has none. */
-export function describeExclusions(/** @type {Api.ListedSale} */ sale) {
+/** Create a hint such as "Except Vouchers", or return null if the sale excludes nothing. */
+export function exclusionsHint(/** @type {Api.ListedSale} */ sale) {
   const names = exclusionsOf(sale);
-  return KINDS.some((kind) => names[kind].length > 0) ? `Except ${describeSelection(names)}` : "";
+  return KINDS.some((kind) => names[kind].length > 0) ? selectionHint(names, "Except ") : null;
 }
 
 /** The fields of a running sale hold only additions, because it cannot lose an exclusion. */

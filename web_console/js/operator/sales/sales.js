@@ -7,9 +7,9 @@ import { listSales } from "../items/sale_api.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { Poller } from "../widgets/poller.js";
 import { section, table } from "../widgets/sections.js";
-import { describeExclusions } from "./exclusion_fields.js";
+import { exclusionsHint } from "./exclusion_fields.js";
 import { editSale, removeSale } from "./sale_dialogs.js";
-import { describeSelection } from "./selection_fields.js";
+import { selectionHint } from "./selection_fields.js";
 
 /** Each state's `[tone, label]`. */
 const STATES = {
@@ -85,11 +85,7 @@ export class Sales {
       );
     return [
       h("bdi", { class: "wrap-anywhere" }, sale.sale),
-      [
-        `${Number(sale.percent)} % off`,
-        h("div", { class: "hint wrap-anywhere" }, describeSelection(sale)),
-        h("div", { class: "hint wrap-anywhere" }, describeExclusions(sale)),
-      ],
+      [`${Number(sale.percent)} % off`, selectionHint(sale), exclusionsHint(sale)],
       h("span", { class: `badge ${tone}` }, state),
       this.shop.formatDateTime(sale.starts_at),
       sale.ends_at ? this.shop.formatDateTime(sale.ends_at) : "No end",

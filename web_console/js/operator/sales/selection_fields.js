@@ -3,12 +3,14 @@
 
 import { CATEGORY_SEPARATOR, SEARCH_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { ApiError } from "../../lib/api.js";
+import { h, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
-import { findItems, listCategories } from "../items/item_api.js";
+import { findItems, getItems, listCategories } from "../items/item_api.js";
 import { titleOf, variantName } from "../items/item_values.js";
 import { ChipsField } from "../widgets/chips_field.js";
 import { SelectField } from "../widgets/fields.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
 import { formatList } from "../widgets/words.js";
 
 /**
@@ -127,6 +129,27 @@ async function findProducts(text, all) {
     choices.set(`items ${item.id}`, `${variantName(item)} (${item.id})`);
   }
   return [...choices];
+}
+
+/**
+ * Create the hint that describes a selection. A product that has gained variants is selected both
+ * as an item and as a group, but is named only once.
+ * @param {Selection} selection
+ */
+export function selectionHint(selection, prefix = "") {
+  const { groups = [], items: ids = [] } = selection;
+  const describe = (/** @type {string[]} */ items) =>
+    prefix + describeSelection({ ...selection, items });
+  // The name also identifies an item that its variants have replaced, which no lookup finds.
+  const names = groups.map((group) => group.toLowerCase());
+  const others = ids.filter((id) => !names.includes(id.toLowerCase()));
+  const hint = h("div", { class: "hint wrap-anywhere" }, describe(others));
+  if (groups.length > 0)
+    attempt(async () => {
+      const found = await getItems(others, false);
+      setText(hint, describe(others.filter((id) => !groups.includes(found.get(id)?.group))));
+    });
+  return hint;
 }
 
 /**

@@ -5,7 +5,7 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { Sales } from "../sales/sales.js";
-import { describeSelection } from "../sales/selection_fields.js";
+import { describeSelection, selectionHint } from "../sales/selection_fields.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
 import { attempt, RequestSequence } from "../widgets/requests.js";
 import { searchField, section, table } from "../widgets/sections.js";
@@ -164,10 +164,9 @@ export function describePeriod(shop, { starts_at: start, ends_at: end }) {
 
 export function describeTerms(discount) {
   const { minimum } = discount;
-  const selection = describeSelection(discount);
   return [
     describeValue(discount),
-    selection !== describeSelection({}) && h("div", { class: "hint wrap-anywhere" }, selection),
+    describeSelection(discount) !== describeSelection({}) && selectionHint(discount),
     minimum > 0 && h("div", { class: "hint" }, `Orders from ${formatMoney(minimum)}`),
     discount.once_per_customer && h("div", { class: "hint" }, "Once per customer"),
   ];

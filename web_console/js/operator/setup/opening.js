@@ -76,7 +76,8 @@ export function closeButton(
   return actionButton("Close the shop", "", () =>
     openFormDialog({
       title: "Close the shop?",
-      description: "Customers cannot order until you open it again. Their carts are kept.",
+      description:
+        "Customers cannot order until you open it again, even when a drop begins. Their carts are kept.",
       confirmLabel: "Close the shop",
       async send() {
         // A shop without saved settings is still new, so its orders are only trials.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
@@ -94,7 +95,7 @@ class OrderChangesModel:
             "refunding": order.payment and order.payment.provider,
             # The model does not know the tax rates of the lines that would merge.
             "line_exists": any(e["to"] in dict(order.lines) for e in command["swaps"]),
-            "texts_unclear": any(order.texts.values()),
+            "texts_unclear": any(order.texts.values()) or "old_texts" in command,
             "too_large": order.changes >= APP_CHANGES_MAX or documents >= INVOICES_MAX,
         }
         reasons |= select_true(conditions)
@@ -211,11 +212,15 @@ def _move_texts(order: OrderModel, command: Json, arrivals: dict[str, Json]) -> 
     """
     units, labels = Counter(dict(order.lines)), order.labels
     texts = order.texts = {item: Counter(each) for item, each in order.texts.items()}
-    for swap, given in zip(command["swaps"], command["texts"], strict=True):
+    swaps = command["swaps"]
+    old_texts = command.get("old_texts") or [None] * len(swaps)
+    for swap, given, named in zip(swaps, command["texts"], old_texts, strict=True):
         old, new, quantity = swap["item"], swap["to"], swap["quantity"]
         kept, moved = texts.get(old, Counter()), Counter[str]()
         if quantity == units[old]:
             moved = kept
+        elif named:
+            moved.update({each["text"]: each["quantity"] for each in json.loads(named)})
         elif [*kept.values()] == [units[old]]:
             moved = Counter(dict.fromkeys(kept, quantity))
         units[old] -= quantity
