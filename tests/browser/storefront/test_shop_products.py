@@ -251,8 +251,12 @@ def test_variants_are_live(browsers: Browsers, shop: ShopHelper) -> None:
     expect(option(page, "XL")).to_contain_text("Sold out")
     expect(field).to_be_focused()
     expect(field).to_have_value("4")
-    browsers.allow_error("status of 404")
+
     shop.operator.call("remove_item", {"item": sizes["S"]})
+    expect(option(page, "S")).to_have_count(0)
+    expect(option(page, "L")).to_be_visible()
+    browsers.allow_error("status of 404")
+    shop.operator.call("change_items", {"remove": [sizes["L"], sizes["XL"]]})
     expect(page.locator("#view")).to_contain_text("This product is not available")
 
 
