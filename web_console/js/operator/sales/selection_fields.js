@@ -147,7 +147,7 @@ export function selectionHint(selection, prefix = "") {
   if (groups.length > 0)
     attempt(async () => {
       const found = await getItems(others, false);
-      setText(hint, describe(others.filter((id) => !groups.includes(found.get(id)?.group))));
+      setText(hint, describe(others.filter((id) => !groups.includes(found.get(id)?.group ?? ""))));
     });
   return hint;
 }
