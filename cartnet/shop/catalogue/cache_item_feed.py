@@ -17,7 +17,7 @@ from cartnet.shop.catalogue.cache_tracker import ITEMS_PER_MESSAGE, Interest
 from cartnet.shop.catalogue.results import Item
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -45,6 +45,8 @@ class ItemsEvent(msgspec.Struct, omit_defaults=True):
         see.
     :ivar closed: The shop's setting ``closed``. An event has it when it is first known,
         and after each change.
+    :ivar time: The server's Unix time, for countdowns. Events have it from the first
+        one that shows an item with ``available_from``.
     """
 
     revision: int
@@ -52,6 +54,7 @@ class ItemsEvent(msgspec.Struct, omit_defaults=True):
     removed: list[str]
     stale: bool = False
     closed: bool | None = None
+    time: int | None = None
 
 
 class _ItemSubscription(FeedSubscription):
@@ -63,6 +66,7 @@ class _ItemSubscription(FeedSubscription):
     :ivar revision: The revision in the last event; None before the first one.
     :ivar stale: Whether the last event was marked as stale.
     :ivar closed: The last value of ``closed`` that was sent, if any.
+    :ivar needs_time: Whether an item with ``available_from`` has been sent.
     """
 
     def __init__(
@@ -76,6 +80,7 @@ class _ItemSubscription(FeedSubscription):
         self.revision: int | None = None
         self.stale = False
         self.closed: bool | None = None
+        self.needs_time = False
         self.sent_at = float("-inf")
 
     def _on_change(self, ids: Sequence[str]) -> None:
@@ -91,16 +96,23 @@ class ItemFeed(Feed[_ItemSubscription]):
     """Sends each subscriber the values of its items, and then their changes.
 
     It also says whether the shop is closed, so that waiting pages need not ask.
+
+    :param wall: Returns the Unix time.
     """
 
     keep_alive_seconds = TICK_SECONDS
 
     def __init__(
-        self, tracker: ItemTracker, settings: SettingsCache, clock: IReactorTime
+        self,
+        tracker: ItemTracker,
+        settings: SettingsCache,
+        clock: IReactorTime,
+        wall: Callable[[], float],
     ) -> None:
         super().__init__(clock)
         self._tracker = tracker
         self._settings = settings
+        self._wall = wall
         settings.listen(self._keep_alive)
 
     def subscribe(
@@ -191,12 +203,14 @@ class ItemFeed(Feed[_ItemSubscription]):
         subscription.sent_at = self._clock.seconds()
         closed = None if subscription.closed == self._closed else self._closed
         subscription.closed = self._closed
-        event = _encode(ItemsEvent(revision, items, removed, stale, closed))
+        subscription.needs_time |= any(item.available_from for item in items)
+        time = int(self._wall()) if subscription.needs_time else None
+        event = _encode(ItemsEvent(revision, items, removed, stale, closed, time))
         if len(event) <= EVENT_BYTES_MAX:
             subscription.sink.send(event)
             return
         for at in range(0, len(items), ITEMS_PER_MESSAGE):
             part = items[at : at + ITEMS_PER_MESSAGE]
-            event = _encode(ItemsEvent(revision, part, removed, stale, closed))
+            event = _encode(ItemsEvent(revision, part, removed, stale, closed, time))
             removed, closed = [], None
             subscription.sink.send(event)

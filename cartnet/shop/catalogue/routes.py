@@ -66,7 +66,7 @@ class CatalogueRoutes:
             each: CachedCatalogueFeed(catalogue, real_clock, hidden=each)
             for each in (False, True)
         }
-        self._item_feed = ItemFeed(tracker, settings, real_clock)
+        self._item_feed = ItemFeed(tracker, settings, real_clock, environment.wall)
         self._shared_reads = {
             each: SharedRead(clock, partial(self._read_items, each))
             for each in (False, True)

@@ -184,18 +184,34 @@ def set_clock(page: Page, seconds: int) -> None:
     page.evaluate(f"Date.now = () => {seconds * 1000}")
 
 
-def test_live_page_ignores_a_fast_clock(browsers: Browsers) -> None:
-    page = Visitor(browsers, "/items/VASE").page
-    set_clock(page, FRIDAY + 60)
+@pytest.mark.parametrize(
+    ("error", "has_socket"), [(-180, True), (600, True), (-180, False)]
+)
+def test_countdown_follows_the_servers_clock(
+    browsers: Browsers, shop: ShopHelper, error: int, has_socket: bool
+) -> None:
+    schedule(shop, int(time.time()) + 115)
+    page = browsers.page()
+    page.add_init_script(
+        f"{{ const now = Date.now; Date.now = () => now() + {error * 1000}; }}"
+    )
+    # Leave one source of the time: the watch's events, or the responses' Date headers.
+    page.add_init_script(
+        "Date.parse = () => NaN" if has_socket else "window.WebSocket = undefined"
+    )
 
-    expect(page.get_by_role("timer")).to_have_text(re.compile(r"^(00\D+){4}$"))
+    page.goto("/items/VASE")
+
+    under_two_minutes = re.compile(r"^(00\D+){2}01\D+\d\d\D+$")
+    expect(page.get_by_role("timer")).to_have_text(under_two_minutes, timeout=15_000)
     expect(page.locator(BUTTON)).to_be_disabled()
 
 
-def test_page_without_a_socket_trusts_its_clock(browsers: Browsers) -> None:
+def test_page_without_a_socket_opens_by_the_clock(browsers: Browsers) -> None:
     browsers.allow_error("409")
     page = browsers.page()
     page.add_init_script("window.WebSocket = undefined")
+    page.add_init_script("Date.parse = () => NaN")  # No response corrects the clock.
     page.goto("/items/VASE")
     set_clock(page, FRIDAY - 1)
     expect(page.get_by_role("timer")).to_have_text(re.compile(r"^(00\D+){3}01"))

@@ -30,10 +30,12 @@ class Watcher:
     def __init__(self):
         self.event_count = 0
         self.items = {}
+        self.time = None
 
     def send(self, data):
         event = msgspec.json.decode(data, type=ItemsEvent)
         self.event_count += 1
+        self.time = event.time
         self.items |= {item.id: item for item in event.items}
         self.items |= dict.fromkeys(event.removed)
 
@@ -44,7 +46,12 @@ class CachedCatalogue:
         self.cache = CatalogueCache(inventory)
         self.tracker = ItemTracker(self.cache, inventory, self.clock)
         self.settings = SettingsCache(ShopConfig())
-        self.feed = ItemFeed(self.tracker, self.settings, self.clock)
+        self.feed = ItemFeed(
+            self.tracker,
+            self.settings,
+            self.clock,
+            lambda: 1000.5 + self.clock.seconds(),
+        )
         self.cache.start()
         self._on_event = inventory.watch.call_args.args[2]
         self._on_event(raw(revision=1, full=True, items=[LAMP, MUG], removed=[]))
@@ -72,6 +79,17 @@ def test_a_crowd_gets_few_events_and_is_at_most_half_a_second_behind():
 
     assert {each.items["lamp"].stock for each in crowd} == {0}
     assert sum(each.event_count - 1 for each in crowd) == 10_000
+
+
+def test_only_the_watchers_of_a_drop_get_the_time():
+    shop = CachedCatalogue()
+    (waiting,), (other,) = shop.watch(1, "lamp"), shop.watch(1, "mug")
+
+    shop.change(replace(LAMP, available_from=2000))
+    assert waiting.time == 1000
+    shop.clock.advance(5)
+
+    assert (waiting.time, other.time) == (1005, None)
 
 
 def test_a_few_watchers_see_the_stock_at_once():

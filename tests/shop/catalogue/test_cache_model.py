@@ -179,7 +179,9 @@ class Run:
         client, clock = cast("Any", self.inventory), cast("Any", self.clock)
         self.cache = CatalogueCache(client, CAPACITY)
         self.tracker = ItemTracker(self.cache, client, clock)
-        self.feed = ItemFeed(self.tracker, SettingsCache(ShopConfig()), clock)
+        self.feed = ItemFeed(
+            self.tracker, SettingsCache(ShopConfig()), clock, clock.seconds
+        )
         self.watchers: list[Watcher] = []
         self.problems: list[str] = []
         self.loads: Counter[str] = Counter()

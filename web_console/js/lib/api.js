@@ -1,5 +1,6 @@
 // The client for the HTTP API, and its error type.
 
+import { syncClock } from "./clock.js";
 import { writeStored } from "./storage.js";
 
 export const BASE = "/api/v1";
@@ -82,6 +83,7 @@ export async function api(
       credentials: "same-origin",
       signal: request.signal,
     });
+    syncClock(Date.parse(response.headers.get("Date") ?? ""));
     text = await response.text();
   } catch (error) {
     if (signal?.aborted) throw error;

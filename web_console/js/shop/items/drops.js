@@ -2,6 +2,7 @@
 // The notes that say from when an item can be ordered, and the countdown on its page.
 
 import { announce } from "../../lib/announce.js";
+import { serverNow } from "../../lib/clock.js";
 import { h, icon, setAttribute, setChildren } from "../../lib/dom.js";
 import { dateFormat } from "../../lib/format.js";
 import { gettext, interpolate, locale } from "../../lib/i18n.js";
@@ -72,7 +73,7 @@ function countdownParts() {
 
 /** @param {number} time */
 function timeLeft(time) {
-  let seconds = Math.max(0, time - Math.floor(Date.now() / 1000));
+  let seconds = Math.max(0, time - Math.floor(serverNow() / 1000));
   return Object.entries(UNIT_SECONDS).map(([unit, length]) => {
     const digits = { numberingSystem: "latn", minimumIntegerDigits: 2 };
     const format = new Intl.NumberFormat(locale, { style: "unit", unit, ...digits });

@@ -2,6 +2,7 @@
 
 import { ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
+import { serverNow, syncClock } from "../../lib/clock.js";
 import { Store, sleep } from "../../lib/store.js";
 
 const FETCH_IDS_MAX = 50; // This many items always fit into one response.
@@ -40,12 +41,12 @@ export class Inventory extends Store {
    * Return an item's `available_from` while the item is waiting, and otherwise 0.
    *
    * The server ends the wait by clearing that field. Only if that news cannot arrive does the
-   * browser's clock decide. Until then the subscribers are called every second, to ask again.
+   * clock decide. Until then the subscribers are called every second, to ask again.
    */
   waitsUntil(availableFrom = 0, isWatched = true) {
     const getsNews = isWatched && ["connecting", "live"].includes(this.socket.state);
-    if (!availableFrom || (!getsNews && availableFrom * 1000 <= Date.now())) return 0;
-    this.#tick ??= sleep(1000 - (Date.now() % 1000)).then(() => {
+    if (!availableFrom || (!getsNews && availableFrom * 1000 <= serverNow())) return 0;
+    this.#tick ??= sleep(1000 - (serverNow() % 1000)).then(() => {
       this.#tick = null;
       this.changed();
     });
@@ -82,7 +83,8 @@ export class Inventory extends Store {
       this.socket.watch(
         "watch_items",
         () => ({ ids: part }),
-        ({ items = [], removed = [], closed }) => {
+        ({ items = [], removed = [], closed, time }) => {
+          if (time) syncClock(time * 1000);
           if (closed !== undefined) this.settings.setClosed(closed);
           this.#apply(items, removed);
         },
