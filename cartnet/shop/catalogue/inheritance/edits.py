@@ -34,6 +34,7 @@ class Edit(ABC):
 
     def __init__(self, tables: Tables) -> None:
         self.tables = tables
+        self._variants: dict[str, list[ItemRow]] = {}
 
     @abstractmethod
     def change_of(self, item: str) -> StagedItem | None:
@@ -52,6 +53,12 @@ class Edit(ABC):
 
     def is_leaving(self, row: ItemRow) -> bool:
         """Return whether the edit removes, hides, moves or splits an item."""
+        if row.item_group and not self._removes(row.item):
+            # Most rows of a large import set only such fields as the price.
+            change = self.change_of(row.item)
+            keeps_group = change is None or change.group in (None, row.item_group)
+            if keeps_group and not (change and change.hidden):
+                return False
         is_hidden = self._after(row.item).hidden and not row.hidden
         return bool(is_hidden) or self._destination(row) != product_named_by(row)
 
@@ -61,6 +68,8 @@ class Edit(ABC):
         All its remaining items must go there, and be joined by none but new items.
         """
         before = self._list_before(product)
+        if any(self._destination(row) == product for row in before):
+            return None
         targets = {self._destination(row) for row in before}
         target, *others = [each for each in targets if each] or [product]
         if others or target == product:
@@ -97,7 +106,9 @@ class Edit(ABC):
     def _list_before(self, product: Product) -> list[ItemRow]:
         kind, name = product
         if kind == "group":
-            return succession.list_variants(self.tables, name)
+            if name not in self._variants:
+                self._variants[name] = succession.list_variants(self.tables, name)
+            return self._variants[name]
         return [row for row in view.get_many(self.tables, [name]) if not row.item_group]
 
     def _after(self, item: str) -> ItemRow:

@@ -56,8 +56,12 @@ def pass_on_details(
     # A hidden variant that only follows its product to a new group takes nothing away.
     staying = {row.item for row in remaining}
     lost = [row for row in leaving if not (row.hidden and row.item in staying)]
-    heirs = _describe(edit.tables, _list_heirs(remaining))
     donors = _describe(edit.tables, sorted(lost, key=succession.rank))
+    candidates = _list_heirs(remaining)
+    heirs = _describe(edit.tables, candidates[:1])
+    # A product can have thousands of variants, and its first usually lacks nothing.
+    if any(_find_holder(donors, n) and not _find_holder(heirs, n) for n in _DETAILS):
+        heirs = _describe(edit.tables, candidates)
     inherited: dict[str, Any] = {}
     for names in _DETAILS:
         donor = _find_holder(donors, names)
