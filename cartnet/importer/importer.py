@@ -171,6 +171,8 @@ class Importer:
                 continue
             if await self._find_removed_items():
                 continue
+            if await self._plan.run(ImportPlan.use_parent_skus):
+                continue
             await self._check_regrouping()
             report = await self._plan.run(ImportPlan.report, name)
             if report.errors_count:
@@ -232,14 +234,16 @@ class Importer:
         for sale in (await self._send(LIST_SALES())).sales:
             if sale.state != "ended":
                 groups += [*sale.groups, *sale.excluded_groups]
-        with suppress(ApiError):  # Reading the codes needs another permission.
+        try:
             for code in (await self._send(LIST_DISCOUNTS())).discounts:
                 groups += code.groups or ()
+        except ApiError as error:
+            if error.code != "forbidden":  # Reading the codes needs another permission.
+                raise
         members: dict[str, list[str]] = {}
         if renamed := await self._plan.run(ImportPlan.list_renamed_groups, groups):
-            with suppress(
-                ApiError
-            ):  # A group whose items are unknown gets the warning.
+            # A group whose items are unknown gets the warning.
+            with suppress(ApiError):
                 # This call fails during a rolling upgrade, when no sale follows yet.
                 await self._send(FIND_LAST_IMPORTS(ids=()))
                 for group in renamed:

@@ -125,6 +125,68 @@ def test_later_export_changes_the_list(shop):
     assert shop.items["C0-0"].text_field.choices == GRINDS[:2]
 
 
+def peru(*grinds, stock="9", others=()):
+    """Return an export whose variation for any grind has no SKU, and the ID 71."""
+    any_grind = ["" if c == "PERU-" else c for c in variation("PERU-", stock, Grind="")]
+    return woocommerce(product("PERU", Grind=grinds), any_grind, *others)
+
+
+@pytest.mark.parametrize("export", [lambda *g: roastery(grinds=g), peru])
+def test_list_can_shrink_to_one_value(shop, export):
+    shop.import_text(export(*GRINDS))
+    names = [each.name for each in shop.items.values()]
+
+    _, again = (shop.import_text(export("Filter")) for _ in range(2))
+
+    assert {each.choices for each in fields(shop).values()} == {("Filter",)}
+    assert [each.name for each in shop.items.values()] == names
+    assert again.changed == 0
+
+
+def test_one_of_two_lists_can_shrink_to_one_value(shop):
+    for roasts in (("Light", "Dark"), ("Dark",)):
+        shop.import_text(
+            woocommerce(
+                product("P", Grind=GRINDS, Roast=roasts),
+                variation("P-ALL", "4", Grind="", Roast=""),
+            )
+        )
+
+    assert fields(shop) == {"P-ALL": GRIND}
+
+
+def test_only_variation_takes_its_products_sku_and_keeps_it(shop):
+    first, again = (shop.import_text(peru(*GRINDS)) for _ in range(2))
+
+    assert (fields(shop), shop.items["PERU"].stock) == ({"PERU": GRIND}, 9)
+    assert (first.added, again.unchanged, warnings(again)) == (1, 1, "")
+
+    pods = variation("PERU-PODS", "2", Grind="Pods")
+    shop.import_text(peru(*GRINDS, "Pods", others=[pods]))
+
+    assert list(shop.items) == ["PERU", "PERU-PODS"]
+
+
+@pytest.mark.parametrize("is_removed", [False, True])
+def test_variation_of_an_earlier_import_keeps_its_number(shop, is_removed):
+    shop.import_as_before(peru(*GRINDS))
+    if is_removed:
+        shop.ask("remove_item", shop.operator, item="71")
+
+    shop.import_text(peru(*GRINDS))
+
+    assert fields(shop) == {"71": GRIND}
+
+
+def test_variants_of_an_earlier_import_keep_their_number(shop):
+    split = "id,name,price,group,options\n71~~filter,Peru,9.00,Peru,Grind: Filter\n"
+    shop.import_text(split)
+
+    shop.import_text(peru("Filter", "Moka", stock=""))
+
+    assert list(shop.items) == ["71~~filter", "71~~moka"]
+
+
 def test_variation_that_gets_one_value_loses_its_list(shop):
     def export(grind):
         return woocommerce(

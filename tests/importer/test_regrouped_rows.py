@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from tests.importer.importing_shop import ImportingShop, texts
 
 HATS = "id,name,price,group\ns,Hat S,9.00,Hat\nm,Hat M,9.00,Hat\ncap,Cap,9.00,\n"
@@ -62,3 +63,20 @@ def test_a_rename_gets_the_warning_during_a_rolling_upgrade():
     shop = shop_with_a_sale(version=versions.V14)
 
     assert WARNING in texts(shop.import_text("id,group\ns,Top\nm,Top\n"))
+
+
+def test_only_a_missing_permission_for_codes_is_passed_over(monkeypatch):
+    shop = shop_with_a_sale()
+    ask, code = shop.ask, "unavailable"
+
+    def refuse_codes(call, *args, **named):
+        if call == "list_discounts":
+            raise ApiError(code, "The codes cannot be read.")
+        return ask(call, *args, **named)
+
+    monkeypatch.setattr(shop, "ask", refuse_codes)
+    with pytest.raises(ApiError, match="codes cannot be read"):
+        shop.import_text("id,group\ns,Top\n")
+
+    code = "forbidden"
+    assert WARNING in texts(shop.import_text("id,group\ns,Top\n"))

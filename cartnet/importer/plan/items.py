@@ -17,7 +17,12 @@ from cartnet.importer.products.values.categories import (
     those_that_fit,
 )
 from cartnet.importer.rows.text import quoted
-from cartnet.shop.catalogue.details import SEO_FIELDS, ScheduledSale, TextField
+from cartnet.shop.catalogue.details import (
+    SEO_FIELDS,
+    ScheduledSale,
+    TextField,
+    check_choices,
+)
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
 
@@ -288,6 +293,8 @@ class ItemChecker:
             item = replace(item, text_field=field)
         elif old and header.source == "WooCommerce" and _decides_choice(old, item):
             item = replace(item, text_field=TextField())
+        elif old and old.text_field and self._lists_attributes(row, old.text_field):
+            item = self._narrow_choices(row, old.text_field, item)
         if old and old.handle and "handle" not in header.positions:
             # The file's links may be a supplier's, so they replace no old address.
             item = replace(item, handle=None)
@@ -362,7 +369,9 @@ class ItemChecker:
     def _merge_text_field(self, row: int, old: TextField, new: TextField) -> TextField:
         """Return the text field that a row asks for, if its item has one already."""
         header = self._parsed.header_at(row)
-        is_same_choice = old.choices and old.label == new.label
+        is_same_choice = self._lists_attributes(row, old) or (
+            old.choices and old.label == new.label
+        )
         if new.choices and header.source == "WooCommerce" and not is_same_choice:
             self.findings.add(_KEPT_TEXT_FIELD, row, new.label)
             return old
@@ -371,6 +380,30 @@ class ItemChecker:
         # Only a file that could have listed the choices removes them.
         is_cleared = header.positions.keys() & {"text_field", "text choices"}
         return replace(new, choices=() if is_cleared else old.choices)
+
+    def _lists_attributes(self, row: int, field: TextField) -> bool:
+        """Return whether a field lists attributes of a variation for any value."""
+        if not field.choices:
+            return False
+        choices = self._parsed.choices.get(str(row)) or {}
+        return all(name in choices for name in field.label.split(" / "))
+
+    def _narrow_choices(
+        self, row: int, field: TextField, item: StagedItem
+    ) -> StagedItem:
+        """Leave only one value in an item's list, if its row has no others."""
+        choices = self._parsed.choices.get(str(row)) or {}
+        if any(len(values) > 1 for values in choices.values()):
+            return item
+        if not item.options:
+            # The row's label is only the variation's number in WooCommerce.
+            item = replace(item, name=None, option=None)
+        only = (" / ".join(choices[name][0] for name in field.label.split(" / ")),)
+        try:
+            check_choices(only)
+        except ValueError:
+            return replace(item, text_field=TextField())
+        return replace(item, text_field=replace(field, choices=only))
 
     def _keep_search_fields(
         self, row: int, old: DescribedItem, item: StagedItem

@@ -22,6 +22,7 @@ from cartnet.importer.fields.columns.unknown_columns import UnknownColumns
 from cartnet.importer.fields.context import Context
 from cartnet.importer.fields.notices import Notice
 from cartnet.importer.fields.product_rows import Note, ProductRow, cell_text, parse_rows
+from cartnet.importer.products.choices import read_choices
 from cartnet.importer.products.completion import ItemRow, RowCompleter
 from cartnet.importer.products.edits import (
     find_edits,
@@ -341,6 +342,10 @@ class TableReader:
         # The table of items knows a row by its position in the whole file.
         row.row = position = self._position(row)
         first = parsed.table.add(item_row, item, reading)
+        if first is None and self._header.source == "WooCommerce":
+            parsed.parent_skus.add_row(item_row)
+            if choices := read_choices(item_row, self._header):
+                parsed.choices[str(position)] = choices
         if first is not None and (copy := self._find_copy(item_row, item, first)):
             parsed.table.invalidate(position)
             parsed.add_note(*copy)
