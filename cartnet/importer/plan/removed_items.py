@@ -32,7 +32,7 @@ class RemovedItems:
             "INSERT OR IGNORE INTO missing_ids VALUES (?, FALSE)", (item_id,)
         )
 
-    def __contains__(self, item_id: str) -> bool:
+    def __contains__(self, item_id: object) -> bool:
         query = "SELECT 1 FROM missing_ids WHERE id = ? AND is_removed"
         return self._scratch.execute(query, (item_id,)).fetchone() is not None
 
