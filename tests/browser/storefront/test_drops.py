@@ -226,3 +226,13 @@ def test_page_without_a_socket_opens_by_the_clock(browsers: Browsers) -> None:
     fill_address(page, BERLIN)
     page.locator("#confirm").click()
     expect(page.locator("#refused")).to_contain_text("cannot be ordered yet")
+
+
+def test_closed_shop_does_not_count_down(browsers: Browsers, shop: ShopHelper) -> None:
+    change_settings(shop, {"closed": True})
+    page = Visitor(browsers, "/items/VASE").page
+    expect(page.locator(".drop")).to_have_text(FRIDAY_TEXT, use_inner_text=True)
+
+    change_settings(shop, {"closed": False})
+
+    expect(page.get_by_role("timer")).to_be_visible()
