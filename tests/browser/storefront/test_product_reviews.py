@@ -123,6 +123,7 @@ def test_buyer_reviews_with_the_keyboard(browsers, shop) -> None:
 def test_link_in_a_request_shows_the_forms(browsers, shop) -> None:
     order = buy(shop, shop.create_account(), "A", "B", "C")
     page = browsers.page(width=PHONE)
+    page.route("**/withdrawals*", lambda _: None)  # The page waits a moment for these.
 
     page.goto(f"{private_link(order)}&show=reviews")
 

@@ -80,7 +80,13 @@ export function productReviewsCard(shop) {
   function scrollIfLinked() {
     if (currentRoute().query.get("show") !== "reviews" || scrolledFor === orderId) return;
     scrolledFor = orderId;
-    requestAnimationFrame(() => element.scrollIntoView()); // The page may not have the card yet.
+    // The page shows the card only once its other cards have loaded too.
+    const observer = new ResizeObserver(() => {
+      if (element.offsetHeight === 0) return;
+      observer.disconnect();
+      element.scrollIntoView();
+    });
+    observer.observe(element);
   }
 
   function clear() {
