@@ -46,7 +46,6 @@ from cartnet.shop.catalogue.last_imports import FIND_LAST_IMPORTS, RECORD_LAST_I
 from cartnet.shop.catalogue.results import DescribedItems, Imported
 from cartnet.shop.discounts.calls import LIST_DISCOUNTS
 from cartnet.shop.sales.calls import LIST_SALES
-from cartnet.shop.search.calls import FIND_ITEMS
 from cartnet.shop.settings.entries import ShippingMethod
 
 if TYPE_CHECKING:
@@ -240,28 +239,7 @@ class Importer:
         except ApiError as error:
             if error.code != "forbidden":  # Reading the codes needs another permission.
                 raise
-        members: dict[str, list[str]] = {}
-        if renamed := await self._plan.run(ImportPlan.list_renamed_groups, groups):
-            # A group whose items are unknown gets the warning.
-            with suppress(ApiError):
-                # This call fails during a rolling upgrade, when no sale follows yet.
-                await self._send(FIND_LAST_IMPORTS(ids=()))
-                for group in renamed:
-                    if (ids := await self._list_variants(group)) is not None:
-                        members[group] = ids
-        await self._plan.run(ImportPlan.warn_of_regrouping, groups, members)
-
-    async def _list_variants(self, group: str) -> list[str] | None:
-        """Return the ids of a group's items, or None while the search index lags."""
-        ids: list[str] = []
-        after = None
-        while True:
-            page = await self._send(FIND_ITEMS(group=group, all=True, after=after))
-            if not page.revision:
-                return None
-            ids += [item.id for item in page.items]
-            if (after := page.next) is None:
-                return ids
+        await self._plan.run(ImportPlan.warn_of_regrouping, groups)
 
     async def _identify_shop(self) -> None:
         """Fetch the shop's id, if the file needs its records or has dated sales.

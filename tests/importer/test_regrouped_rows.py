@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from tests.importer.importing_shop import ImportingShop, texts
 
@@ -30,11 +29,10 @@ def test_only_the_groups_that_an_offer_names_get_a_warning(call, offer):
     assert WARNING in texts(shop.import_text("id,group\ncap,Hat\n"))
 
 
-def shop_with_a_sale(**options):
-    shop = ImportingShop(**options)
+def shop_with_a_sale():
+    shop = ImportingShop()
     shop.import_text(f"{HATS}fez,Fez,9.00,Fez\n")
     shop.ask("put_sale", shop.operator, sale="Hats", percent="10", groups=["Hat"])
-    shop.run(1)  # The search index catches up.
     return shop
 
 
@@ -50,19 +48,13 @@ def shop_with_a_sale(**options):
         ("s,Top\nm,Top\ncap,Top", False, False),
     ],
 )
-def test_only_a_move_that_loses_the_sale_gets_a_warning(rows, replace, follows):
+def test_a_sale_follows_only_a_whole_product(rows, replace, follows):
     shop = shop_with_a_sale()
 
     report = shop.import_text(f"id,group\n{rows}\n", replace=replace)
 
     assert shop.ask("get_item", item="s")["price"] == (810 if follows else 900)
-    assert (WARNING in texts(report)) is not follows
-
-
-def test_a_rename_gets_the_warning_during_a_rolling_upgrade():
-    shop = shop_with_a_sale(version=versions.V14)
-
-    assert WARNING in texts(shop.import_text("id,group\ns,Top\nm,Top\n"))
+    assert WARNING in texts(report)
 
 
 def test_only_a_missing_permission_for_codes_is_passed_over(monkeypatch):

@@ -165,9 +165,7 @@ class Comparison:
         self._checker = ItemChecker(
             parsed, self.old_cells, tax_classes, home_rates, shop_id, now
         )
-        self.regrouped = RegroupedRows(
-            scratch, self._checker.findings, parsed.table, replaces=replaces
-        )
+        self.regrouped = RegroupedRows(scratch, self._checker.findings)
         self._removed = removed
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
@@ -391,8 +389,8 @@ class Comparison:
                 self.prices.add(row, old.price, item.price)
             if changes:
                 self._checker.check(row, old, changes)
-            if "group" in changes:
-                self.regrouped.add(row, item.item, old, changes["group"])
+            if old is not None and "group" in changes:
+                self.regrouped.add(row, old.group, changes["group"])
             if old is None and "stock" not in changes:
                 changes["stock"] = self._stock or 0
                 if self._stock is None and item.track_stock is not False:

@@ -269,16 +269,9 @@ class ImportPlan:
     def has_regrouped_items(self) -> bool:
         return not self._slugs and self._comparison.regrouped.count > 0
 
-    def list_renamed_groups(self, named_groups: Sequence[str]) -> list[str]:
-        """Return the old and new names of the named groups that the file may rename."""
-        renames = self._comparison.regrouped.find_renames(set(named_groups))
-        return [name for pair in renames.items() for name in pair if name]
-
-    def warn_of_regrouping(
-        self, named_groups: Sequence[str], members: dict[str, list[str]]
-    ) -> None:
-        """Take the groups that sales and codes name, and the renamed groups' ids."""
-        self._comparison.regrouped.warn(set(named_groups), members)
+    def warn_of_regrouping(self, named_groups: Sequence[str]) -> None:
+        """Take the groups that the shop's sales and discount codes name."""
+        self._comparison.regrouped.warn(set(named_groups))
 
     def summary(self) -> Summary:
         """Return the result of the comparison.
