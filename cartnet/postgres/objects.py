@@ -128,6 +128,8 @@ class TransactionObjects(Tables):
             f"SELECT * FROM {layout.table.name} WHERE {condition}", parameters
         )
         found = [layout.kind(*row) for row in self.cursor.fetchall()]
+        if not found:
+            return []
         known, keys = self._cache[kind], list(map(layout.key, found))
         lines: dict[Any, list[Any]] = {key: [] for key in keys}
         self.cursor.execute(_select_lines_sql(layout), (list(lines),))

@@ -82,7 +82,8 @@ class TermsAndRefundTests(TwoProcessTestCase):
         await step(propose, pay, trips=2)
         await step(propose, ClosePaymentSession(order.id, "cs"), trips=2)
 
-        (first,) = (await step(propose, refund(order, "k", "A"), trips=7)).refunds
+        # A refund and a cancellation each take one trip to look for exchanges.
+        (first,) = (await step(propose, refund(order, "k", "A"), trips=8)).refunds
         self.assertEqual((first.amount, first.status), (90, "pending"))
         self.assertEqual((await self.shop.stock("A"), await self.used()), (99, 1))
         self.shop.changed.clear()
@@ -93,7 +94,7 @@ class TermsAndRefundTests(TwoProcessTestCase):
         await step(propose, confirm, trips=2)
 
         cancel = CancelOrder(None, None, order.id, by="operator")
-        refunds = (await step(propose, cancel, trips=5)).refunds
+        refunds = (await step(propose, cancel, trips=6)).refunds
         self.assertEqual([each.status for each in refunds], ["done", "pending"])
         self.assertEqual(sum(each.amount for each in refunds), order.total)
         stock = [await self.shop.stock(item) for item in "AB"]
