@@ -42,4 +42,4 @@ def test_stock_adds_up_wherever_a_swapped_addition_is_cut():
     for shard, inventory in product(range(start, history.now + 1), repeat=2):
         with history.copy(s1=shard, it=inventory) as shop:
             restored(shop)
-            assert_follows_the_shards(shop, set())
+            assert_follows_the_shards(shop)
