@@ -93,7 +93,7 @@ while it waits for a pre-order, or if it was swapped or released after a given t
 
 _HAS_STEP: Final = (
     "log_index IN (SELECT log_index FROM order_steps)"
-    " OR log_index IN (SELECT source FROM order_steps)"
+    " OR log_index IN (SELECT source_index FROM order_steps)"
 )
 """The SQL condition for the orders between which a change is still being passed on."""
 

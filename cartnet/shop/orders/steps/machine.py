@@ -36,7 +36,7 @@ from cartnet.shop.sessions.users import GUEST_PREFIX
 def is_ready(tables: Tables, step: OrderStepRow) -> bool:
     """Return whether a step can end now, or must wait for the inventory's decision."""
     target = tables.get(OrderRow, step.log_index)
-    source = tables.get(OrderRow, step.source)
+    source = tables.get(OrderRow, step.source_index)
     if target is None or source is None:
         return True  # The order was rejected, so the step is dropped.
     if isinstance(step.decode_action(), ListAddition):
@@ -54,7 +54,7 @@ def _follow(
         return None
     target, source = (
         orders.by_id(tables, command.order),
-        tables.get(OrderRow, step.source),
+        tables.get(OrderRow, step.source_index),
     )
     if target is None or source is None:
         tables.remove(step)

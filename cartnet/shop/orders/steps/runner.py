@@ -62,7 +62,7 @@ class StepRunner:
         source = parse_log_index(order)
         try:
             for step in await self._find_ready(context):
-                if step.source == source:
+                if step.source_index == source:
                     await self._apply(context, step)
         except ApiError:
             raise _unfinished() from None
@@ -104,7 +104,7 @@ def _build_command(tables: Tables, step: OrderStepRow, access_key: str) -> Follo
     command = FollowOrder(f"{group_id(tables)}-{step.log_index}", step.step)
     action = step.decode_action()
     target = tables.get(OrderRow, step.log_index)
-    source = tables.get(OrderRow, step.source)
+    source = tables.get(OrderRow, step.source_index)
     if target is None or source is None:
         return command
     command = replace(command, order=target.order_id)

@@ -64,14 +64,14 @@ class OrderStepRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar log_index: The log index of the target.
     :ivar step: The log index of the command that stored the step.
-    :ivar source: The log index of the order that has changed.
+    :ivar source_index: The log index of the order that has changed.
     :ivar action: The :data:`Action` as JSON.
     :ivar by: The user who changed the source.
     """
 
     log_index: int
     step: int
-    source: int
+    source_index: int
     action: str
     by: str | None = None
 
