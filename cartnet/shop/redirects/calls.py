@@ -136,7 +136,7 @@ LIST_FORMER_CATEGORIES: Final = Call(
     http="GET /categories/former",
     is_read=True,
     is_large=True,
-    group="inventory",
+    group="router",
     since=versions.V15,
 )
 
