@@ -223,12 +223,12 @@ def test_prices_with_a_fraction_cannot_be_cents(price, is_asked):
 
 
 @pytest.mark.parametrize("size", ["", "M"])
-def test_counted_variation_for_any_size_gets_a_warning(size):
+def test_counted_variation_for_any_size_is_reported(size):
     text = (
         f'Stock,{WOO},variable,T,Tee,,,,,Colour,Red,1,Size,"M, L",1\n'
         f"4,variation,T-R,Tee - Red,9,T,,,Colour,Red,,Size,{size},\n"
     )
-    assert ("cannot choose that option" in notices(text)) == (not size)
+    assert ("customers choose one from a list" in notices(text)) == (not size)
 
 
 @pytest.mark.parametrize(

@@ -100,9 +100,7 @@ class TermsAndRefundTests(TwoProcessTestCase):
         stock = [await self.shop.stock(item) for item in "AB"]
         self.assertEqual((stock, await self.used()), ([100, 100], 0))
 
-    async def test_full_refund_in_the_dashboard_cancels_without_restocking(
-        self,
-    ) -> None:
+    async def test_full_refund_in_the_dashboard_restocks_unpacked_goods(self) -> None:
         await self.open()
         await self.inventory.propose(save(GERMAN_SHOP))
         (shopper,) = await self.shoppers(1)
@@ -118,7 +116,7 @@ class TermsAndRefundTests(TwoProcessTestCase):
         assert now is not None
         assert now.payment is not None
         self.assertEqual((now.status, now.payment.refund), ("cancelled", "done"))
-        self.assertEqual(await self.shop.stock("A"), 99)
+        self.assertEqual(await self.shop.stock("A"), 100)
 
     async def test_code_with_five_uses(self) -> None:
         """The limit holds for different items too, and while the code is rewritten."""
