@@ -182,6 +182,11 @@ def stored(shop: ShopHelper, item: str) -> dict[str, Any]:
     return shop.operator.call("get_item", {"item": item, "all": True})
 
 
+def values(shop, ids, name):
+    """Return one stored field of each of some items."""
+    return [stored(shop, item).get(name) for item in ids]
+
+
 def add_shirts(shop: ShopHelper, **details: object) -> list[str]:
     """Add a product in the sizes S, M and L, and return their ids."""
     shared: dict[str, Any] = {"group": "Shirt", "category": "Clothes", **details}

@@ -20,6 +20,7 @@ from tests.browser.operator_page import (
     png,
     save_item,
     stored,
+    values,
 )
 from tests.system.conditions import eventually
 
@@ -32,10 +33,6 @@ def field(page, label):
 
 def click(page, name):
     page.get_by_role("button", name=name, exact=True).click()
-
-
-def values(shop, ids, name):
-    return [stored(shop, item).get(name) for item in ids]
 
 
 def existing(shop, ids):

@@ -5,14 +5,15 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.console.test_operator_variants import click, field, values
 from tests.browser.operator_page import (
     add_shirts,
     dialog,
     open_page,
     save_item,
     stored,
+    values,
 )
+from tests.browser.settings_page import click, field
 from tests.system.conditions import eventually
 
 

@@ -8,7 +8,7 @@ from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
 from tests.importer.importing_shop import ImportingShop
-from tests.importer.test_choices import GRIND, fields, roastery
+from tests.importer.roastery import GRIND, fields, roastery
 from tests.postgres.market import markets_on
 from tests.postgres.two_processes import TwoProcessTestCase, check_out
 from tests.shop.choices.roastery import Choices, Roastery
