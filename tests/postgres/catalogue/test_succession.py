@@ -1,4 +1,4 @@
-"""What a product keeps on PostgreSQL, also beside other processes."""
+"""Tests of succession on PostgreSQL, also beside other processes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a product keeps when it loses variants, or gets another group."""
+"""Tests of succession, when a product loses variants or gets another group."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ STORED_WITH_BOTH_TYPES = {
 
 
 def test_no_new_name_is_text_in_one_table_and_a_number_in_another() -> None:
-    """Such a name would be sorted by the database's language, and not by its bytes."""
+    """PostgreSQL would sort the text column by language, and not by its bytes."""
     columns = [column for table in TABLES.values() for column in table.columns]
     texts = {column.name for column in columns if column.type == "TEXT"}
     others = {column.name for column in columns if column.type != "TEXT"}
