@@ -125,7 +125,7 @@ class FollowingModel:
         stored, known = self.steps.get(order), self._orders.known
         if stored is None or stored.id != step:
             return
-        target, source = known.get(order), known.get(stored.source_index)
+        target, source = known.get(order), known.get(stored.source)
         if target is None or source is None:
             del self.steps[order]
             return
@@ -146,10 +146,10 @@ class FollowingModel:
                     target.parcels = [*earlier, new] if new else earlier
                     self._orders.record(order, date, "tracked", stored.by, None)
             case "join":
-                target.added_to = stored.source_index
+                target.added_to = stored.source
                 self._orders.record(order, date, "adopted", stored.by, None)
             case "list":
-                self._list(order, stored.source_index, keeps_cancelled=True)
+                self._list(order, stored.source, keeps_cancelled=True)
 
     def _list(self, first: str, name: str, *, keeps_cancelled: bool) -> None:
         kept = [
