@@ -310,6 +310,17 @@ class SuccessionCases:
             blues = await self.split(way, fate, blue, cap)
             assert await self.prices(*blues) == [1000, 1000]
 
+    async def test_a_hidden_variant_that_is_split_stays_excluded(self):
+        for way in WAYS[1:]:
+            red, blue = f"{way}-red", f"{way}-blue"
+            await self.add(red, blue, group=way)
+            await self.sale(way, groups=(way,), excluded_items=(red,))
+            await self.apply("edit", {red: {"hidden": True}})
+
+            reds = await self.split(way, "hidden", red, way)
+
+            assert await self.prices(*reds, blue) == [1000, 1000, 600]
+
     async def test_a_split_product_can_be_renamed_as_it_gains_a_size(self):
         for way, stem in product(WAYS[1:], ("", "long" * 12)):
             cap = stem + way

@@ -90,8 +90,11 @@ def _plan(
 ) -> Inheritance | CommandRejected:
     leaving: dict[Product, list[ItemRow]] = defaultdict(list)
     successors: dict[Product, list[Product]] = {}
-    for row in filter(edit.is_leaving, rows):
-        leaving[product_named_by(row)].append(row)
+    for row in rows:
+        if edit.is_leaving(row):
+            leaving[product_named_by(row)].append(row)
+        elif not row.hidden:
+            continue
         # A split item passes to its variants' ids, unless it gets a successor below.
         if ids := edit.list_replacements(row.item):
             successors["item", row.item] = [("item", each) for each in ids]
