@@ -24,6 +24,7 @@ export class SwapLine {
   #ordered;
   /** @type {LineTexts | null} The texts of the new units, if the chosen item takes any. */
   #texts = null;
+  #prefilled = ""; // The texts, as JSON, while staff have not changed them.
   /** @type {Map<string, HTMLInputElement>} The radio buttons of the offered items, by id. */
   #radios = new Map();
   #status = h("div", { role: "status" }, h("p", { class: "muted" }, "Loading variants …"));
@@ -143,6 +144,7 @@ export class SwapLine {
     const ordered = carriedTexts(texts, isChoice, this.to?.text_field);
     const carried = entered.length > 0 ? entered : ordered;
     this.#texts?.showValue(carried.length > 0 ? carried : [{ quantity: 1 }]);
+    if (entered.length === 0) this.#prefilled = JSON.stringify(this.#texts?.texts ?? []);
     const dropped = isChoice
       ? warningNotice("A choice is dropped", "The new item does not offer it.")
       : warningNotice("The personal text is dropped", "The new item takes no text.");
@@ -158,7 +160,8 @@ export class SwapLine {
   }
 
   #onQuantity() {
-    if (this.quantity.isMixed) this.#showTexts();
+    const isUnchanged = JSON.stringify(this.#texts?.texts ?? []) === this.#prefilled;
+    if (this.quantity.isMixed && isUnchanged) this.#showTexts();
     this.#followQuantity();
   }
 
