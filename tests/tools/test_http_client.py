@@ -190,6 +190,8 @@ class _Inventory(Resource):
             return b'{"session":"s"}'
         if request.path == b"/api/v1/sales":
             return b'{"sales":[]}'
+        if request.path == b"/api/v1/lookup":
+            return b'{"items":[],"revision":6}'
         if request.path == b"/api/v1/items":
             # There are two pages. The second is requested with the first one's cursor.
             after = request.args.get(b"after")
