@@ -170,8 +170,6 @@ class Importer:
                 continue
             if await self._find_removed_items():
                 continue
-            if await self._plan.run(ImportPlan.use_parent_skus):
-                continue
             await self._check_regrouping()
             report = await self._plan.run(ImportPlan.report, name)
             if report.errors_count:

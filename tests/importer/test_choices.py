@@ -90,10 +90,10 @@ def test_later_export_changes_the_list(shop):
     assert shop.items["C0-0"].text_field.choices == GRINDS[:2]
 
 
-def peru(*grinds, stock="9", others=()):
+def peru(*grinds, stock="9"):
     """Return an export whose variation for any grind has no SKU, and the ID 71."""
     any_grind = ["" if c == "PERU-" else c for c in variation("PERU-", stock, Grind="")]
-    return woocommerce(product("PERU", Grind=grinds), any_grind, *others)
+    return woocommerce(product("PERU", Grind=grinds), any_grind)
 
 
 @pytest.mark.parametrize("export", [lambda *g: roastery(grinds=g), peru])
@@ -120,27 +120,13 @@ def test_one_of_two_lists_can_shrink_to_one_value(shop):
     assert fields(shop) == {"P-ALL": GRIND}
 
 
-def test_only_variation_takes_its_products_sku_and_keeps_it(shop):
-    first, again = (shop.import_text(peru(*GRINDS)) for _ in range(2))
-
-    assert (fields(shop), shop.items["PERU"].stock) == ({"PERU": GRIND}, 9)
-    assert (first.added, again.unchanged, warnings(again)) == (1, 1, "")
-
-    pods = variation("PERU-PODS", "2", Grind="Pods")
-    shop.import_text(peru(*GRINDS, "Pods", others=[pods]))
-
-    assert list(shop.items) == ["PERU", "PERU-PODS"]
-
-
-@pytest.mark.parametrize("is_removed", [False, True])
-def test_variation_of_an_earlier_import_keeps_its_number(shop, is_removed):
-    shop.import_as_before(peru(*GRINDS))
-    if is_removed:
-        shop.ask("remove_item", shop.operator, item="71")
-
+def test_new_variation_without_a_sku_takes_no_other_ones_stock(shop):
     shop.import_text(peru(*GRINDS))
+    shop.ask("change_item", shop.operator, item="71", stock=2)
 
-    assert fields(shop) == {"71": GRIND}
+    shop.import_text(peru(*GRINDS).replace("\n71,", "\n90,"))
+
+    assert {id_: item.stock for id_, item in shop.items.items()} == {"71": 2, "90": 9}
 
 
 def test_variants_of_an_earlier_import_keep_their_number(shop):

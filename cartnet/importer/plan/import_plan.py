@@ -185,10 +185,6 @@ class ImportPlan:
         """
         return self._removed.next_ids(removed)
 
-    def use_parent_skus(self) -> bool:
-        """Give variations their products' SKUs. Return whether to compare again."""
-        return not self._slugs and self.parsed.parent_skus.apply(self._removed)
-
     def begin_comparison(
         self,
         replace: bool,
@@ -245,14 +241,11 @@ class ImportPlan:
         """Compare a page from ``list_items``, and return the next query, if any."""
         if self._slugs:
             return self._slugs.add_page(_decode_page(page))
-        decoded = _decode_page(page)
-        self.parsed.parent_skus.add_items(decoded.items)
-        return self._comparison.add_page(decoded) or self._compare_again()
+        return self._comparison.add_page(_decode_page(page)) or self._compare_again()
 
     def compare_items(self, found: list[bytes]) -> Query | None:
         """Compare the items found for a query's ``ids``. Return the next query."""
         items = [_decode_item(each) for each in found]
-        self.parsed.parent_skus.add_items(items)
         return self._comparison.add_items(items) or self._compare_again()
 
     def compare_rest(self) -> Query | None:

@@ -10,7 +10,6 @@ Read in this order::
     variant_prices.py  splits a row that has a price for each of several variants
     structures.py      the ways in which files link the rows of one product
     completion.py      completes a row from its product, and gives it an id and a name
-    parent_skus.py     gives a WooCommerce variation without a SKU its product's SKU
     options.py         reads the options of a variant
     option_readings.py reads the further options that only new products get
     choices.py         makes variants of the choices that a row lists in one cell

@@ -261,11 +261,6 @@ class ItemTable:
             )
         return votes > 0
 
-    def change_id(self, old: str, new: str) -> bool:
-        """Give a row another id, unless that is taken. Return whether it has got it."""
-        update = "UPDATE OR IGNORE items SET id = ? WHERE id = ?"
-        return self._execute(update, (new, old)).rowcount > 0
-
     def item_at(self, row: int) -> tuple[StagedItem | None, str, int]:
         """Return a row's item (None if it is invalid), ``token`` and ``ignored_hash``.
 

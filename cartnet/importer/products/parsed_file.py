@@ -12,7 +12,6 @@ from cartnet.importer.fields.columns.column_names import FIELD_OF, mapped_field
 from cartnet.importer.fields.notices import Column, Notice, Remark, Sample, abbreviate
 from cartnet.importer.products.edits import Edits
 from cartnet.importer.products.item_table import ItemTable
-from cartnet.importer.products.parent_skus import ParentSkus
 from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.values.addresses import LostAddresses
 from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX
@@ -97,7 +96,6 @@ class ParsedFile:
         self.only_additions = DiskMap[bool](scratch, "only_additions")
         # The attributes of the WooCommerce variations that stand for any value.
         self.choices = DiskMap[dict[str, list[str]]](scratch, "row_choices")
-        self.parent_skus = ParentSkus(scratch, table)
         self.lost_addresses = LostAddresses(scratch)
         self.columns: tuple[Column, ...] = ()
         self.columns_left_out: tuple[str, ...] = ()

@@ -342,10 +342,9 @@ class TableReader:
         # The table of items knows a row by its position in the whole file.
         row.row = position = self._position(row)
         first = parsed.table.add(item_row, item, reading)
-        if first is None and self._header.source == "WooCommerce":
-            parsed.parent_skus.add_row(item_row)
-            if choices := read_choices(item_row, self._header):
-                parsed.choices[str(position)] = choices
+        may_list = first is None and self._header.source == "WooCommerce"
+        if may_list and (choices := read_choices(item_row, self._header)):
+            parsed.choices[str(position)] = choices
         if first is not None and (copy := self._find_copy(item_row, item, first)):
             parsed.table.invalidate(position)
             parsed.add_note(*copy)
