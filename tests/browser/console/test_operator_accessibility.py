@@ -26,8 +26,8 @@ CLEAR_MARKS: Final = """() => document.querySelectorAll("[data-walked]")
     .forEach((each) => delete each.dataset.walked)"""
 MARK_FOCUSED: Final = """() => {
   const here = document.activeElement;
-  // A date field has four tab stops: its three parts, and the calendar's button.
-  const stops = here.type === "date" ? 4 : 1;
+  // Each part of a date or a time is a tab stop, and so is the calendar's button.
+  const stops = { date: 4, "datetime-local": 7 }[here.type] ?? 1;
   if (here === document.body || here.dataset.walked >= stops) return false;
   here.dataset.walked = Number(here.dataset.walked ?? 0) + 1;
   return true;
