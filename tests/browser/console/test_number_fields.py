@@ -2,13 +2,31 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
+from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
 from tests.browser.operator_page import open_page
 from tests.browser.settings_page import click, expect_error, field, fill, save, saved
 from tests.browser.shops import change_settings
+from tests.system.clusters import temporary_cluster
 
 PARCEL = {"id": "parcel", "name": "Paket", "price": 590, "countries": ["DE"]}
+
+
+@pytest.fixture
+def shop(tmp_path):
+    """Run a cluster of its own, because saved settings would affect other tests."""
+    with temporary_cluster(tmp_path / "cluster", UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
 
 
 def type_at_start(box, text):
