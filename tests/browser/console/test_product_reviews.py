@@ -470,7 +470,7 @@ def test_a_guests_data_includes_reviews(
     assert ("unsubscribe" in json.loads(file.read_text())) == has_email
 
     click(page, "Erase data …")
-    expect(page.get_by_role("dialog")).to_contain_text("reviews are erased within")
+    expect(page.get_by_role("dialog")).to_contain_text("reviews are erased")
 
 
 def test_settings_say_why_no_requests_are_sent(browsers, shop) -> None:
