@@ -12,6 +12,7 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, MarkOrder
 from cartnet.shop.orders.search import finder
 from cartnet.shop.orders.search.criteria import OrderFilter
+from tests.shop.order_index.callers import CALLERS, FOUND
 from tests.shop.orders.cases import OrderCase
 
 
@@ -73,6 +74,21 @@ class SearchTests(OrderCase):
         self.assertEqual(len(self.find_all(text="ad")), 2)
         self.assertEqual(self.find_all(text="%b%"), [])
         self.assertEqual(self.find_all(text="'; DROP TABLE orders"), [])
+
+    def test_words_match_in_any_order_and_spelling(self) -> None:
+        ids = [self.order(each).order for each in CALLERS]
+
+        for text, positions in FOUND.items():
+            found = sorted(map(ids.index, self.find_all(text=text)))
+            self.assertEqual(found, positions, text)
+            self.assertEqual(self.find_all(text=text, exact=True), [], text)
+
+    def test_word_does_not_match_a_username(self) -> None:
+        """A guest's username is random, so it often has a house number's digits."""
+        self.order(Contact("Zoë Müller"))
+
+        self.assertEqual(len(self.find_all(text="ad")), 1)
+        self.assertEqual(self.find_all(text="Müller ad"), [])
 
     def test_filter_by_state(self) -> None:
         """Each filter returns only the orders that match it."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.replication.objects.tables import among, padded
@@ -10,6 +11,7 @@ from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.references import parse_order_number
+from cartnet.shop.orders.search import words
 from cartnet.shop.orders.tables import (
     IS_UNSHIPPED,
     NOT_INDEXED,
@@ -201,9 +203,29 @@ def _with_indexed_text(typed: str) -> Sql:
 
 
 def with_part(typed: str) -> Sql:
-    """Select the orders whose username or contact details contain a text."""
-    pattern = containing(normalise(typed))
-    return f"(username LIKE ? ESCAPE '~' OR {_MENTIONS})", [pattern, pattern]
+    """Select the orders with a text in the username, or its words in the contact."""
+    by_username = "username LIKE ? ESCAPE '~'", [containing(normalise(typed))]
+    by_words = join("AND", [_with_word(each) for each in words.split(typed)])
+    return join("OR", [by_username, by_words])
+
+
+def _with_word(word: str) -> Sql:
+    """Select the contacts that have a word, with its umlauts written in either way."""
+    spelled = words.spell_out(word)
+    as_typed = _MENTIONS, [containing(normalise(word))]
+    if not words.UMLAUT_E.search(spelled):
+        return as_typed
+    # ``found_by`` has no accents, so only ``contact`` tells "Jörg" from "Jordan".
+    letters = words.letters_spelled_in(spelled)
+    contact = "REPLACE(" * len(letters) + "LOWER(contact)" + ", ?, ?)" * len(letters)
+    by_contact = (
+        f"{contact} LIKE ? ESCAPE '~'",
+        [*chain.from_iterable(letters), containing(spelled)],
+    )
+    spellings = join("OR", [as_typed, (_MENTIONS, [containing(spelled)]), by_contact])
+    # One cheap test, such as "mu%ller", rules out most orders for all spellings.
+    roughly = _MENTIONS, [words.UMLAUT_E.sub("%", containing(spelled))]
+    return join("AND", [roughly, spellings])
 
 
 def whole_values(typed: str) -> list[Sql]:
