@@ -18,6 +18,7 @@ Read in this order::
     fulfilment.py         payment, shipping, cancellation and refund
     app_holds.py          lets apps and other programs hold an order, and release it
     deadlines.py          reads and moves an unpaid order's deadline
+    due_dates.py          starts the payment term of an order on invoice
     move_to_cart.py       cancels an unpaid order, and refills the cart
     corrections.py        corrects an order's contact and texts, and adds staff notes
     steps/                passes an order's changes on to its additions, and back

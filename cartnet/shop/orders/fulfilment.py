@@ -21,6 +21,7 @@ from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import deadlines, erased_references
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import check_not_replaced, successors_of
+from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.holds.reads import find_obstacles
 from cartnet.shop.orders.holds.refunded import is_paid_back
@@ -158,6 +159,8 @@ def mark(
     if order.counted_changes >= ORDER_CHANGES_MAX:
         return CHANGED_TOO_OFTEN
     is_added = bool(command.another_parcel and order.tracking not in (None, tracking))
+    if delivery == "shipped":
+        marked = with_due_date(tables, now, marked)
     kind = command.delivery
     record(tables, now, marked, kind, command.by, *notes, another_parcel=is_added)
     return None
@@ -272,6 +275,8 @@ def ship(
         tracking=command.tracking if is_new else order.tracking,
         held_by=None if ships else order.held_by,
     )
+    if ships:
+        changed = with_due_date(tables, now, changed)
     kind, is_added = "shipped" if ships else "tracked", is_new and bool(order.tracking)
     record(tables, now, changed, kind, command.by, another_parcel=is_added)
     return None

@@ -27,6 +27,7 @@ from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.copies import find_exchanged_number
+from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.fulfilment import CANCELLED
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import Order
@@ -141,6 +142,7 @@ def issue(
         return CANCELLED
     view, at = to_response(tables, order), group.to_wall_time(tables, now)
     if not existing:
+        order = with_due_date(tables, now, order)
         new = [_new_invoice(tables, order, view, documents.make_id(index, 0), at)]
     elif view.refunds:
         return HAS_REFUNDS
@@ -269,7 +271,7 @@ def _new_invoice(
         if view.total == 0 and view.refunds:
             invoice = _without_refunded_units(invoice, view)
     dates = view.expected_dates()
-    is_prepaid = view.payment is not None or order.status == "unpaid"
+    is_prepaid = view.payment or order.status == "unpaid" or order.invoice_days
     if dates and is_prepaid and documents.invoices_in_advance(tables):
         return replace(invoice, expected_on=max(dates))
     return invoice
@@ -296,6 +298,8 @@ def _invoice(
     assert view.total is not None, "the order is placed"
     assert view.placed_at is not None, "the order is placed"
     breakdown = decode_breakdown(order.breakdown) if order else None
+    # The view has no due date yet if this very invoice starts the payment term.
+    due_at = None if view.payment else (order or view).due_at
     lines = [
         DocumentLine(
             line.item,
@@ -330,7 +334,7 @@ def _invoice(
         region=breakdown.region if breakdown else None,
         tax_place=view.tax_place,
         paid_at=view.paid_at(),
-        pay_by=view.pay_by,
+        pay_by=view.pay_by or due_at,
         supplied_at=_supplied_at(view, None),
         test=view.counts_as_test(),
         seller=None if view.seller is None else Issuer(**asdict(view.seller)),

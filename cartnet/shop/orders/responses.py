@@ -117,6 +117,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         marketing_consent=contact.marketing_consent,
         source=None if order.source is None else decode_source(order.source),
         test=bool(order.is_trial),
+        invoice_days=order.invoice_days,
     )
     if (breakdown := decode_breakdown(order.breakdown)) is not None:
         response = _with_breakdown(response, breakdown)
@@ -126,6 +127,9 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
         changes = None if through is None else len(response.changes or ())
         listed = documents.summaries(tables, order.log_index, changes)
         response = replace(response, documents=listed)
+    # At an earlier event, the payment term may not have started yet.
+    if order.due_at and (response.documents or response.first_shipped_at()):
+        response = replace(response, due_at=order.due_at)
     may_be_paid = response.changes or order.staff_entry
     return _with_money(tables, order, response) if may_be_paid else response
 

@@ -235,6 +235,7 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar returned_sold: If the original had earlier exchanges, the ``returned`` units
         that were sold, and not owed. Only these are restocked.
     :ivar account: The account that is to own it, only while the order is pending.
+    :ivar invoice_days: The order's ``invoice_days``, only while it is pending.
     """
 
     by: str
@@ -253,6 +254,7 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
     returned_sold: Annotated[tuple[RequestedLine, ...] | None, Since(versions.V15)] = (
         None
     )
+    invoice_days: Annotated[int | None, Since(versions.V15)] = None
 
     @property
     def sold_units(self) -> tuple[RequestedLine, ...]:
@@ -488,6 +490,13 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         money for it. See also ``payment.test``.
     :ivar unit_counts: Divides the unrefunded units of an uncancelled order that has
         exchanges. Only ``get_order`` has it, and only for staff.
+    :ivar invoice_days: Present if the order is shipped first, and paid on invoice: the
+        number of days that the buyer has to pay. Such an order is ``placed`` at once
+        and never expires, although its ``payment_method`` is ``bank_transfer``. The
+        field stays after the payment or a cancellation.
+    :ivar due_at: The time at which the payment on invoice is due. It is set by the
+        first shipment, handover or invoice of the unpaid order, and never changes. An
+        order that is still unpaid 24 hours later is overdue.
     """
 
     id: str
@@ -548,6 +557,8 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     additions: tuple[ListedAddition, ...] = ()
     test: bool = False
     unit_counts: tuple[UnitCount, ...] = ()
+    invoice_days: int | None = None
+    due_at: int | None = None
 
     def counts_as_test(self) -> bool:
         """Return whether it is a test order, or was paid in Stripe's test mode."""
@@ -590,6 +601,11 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         """Return the amount that the customer has yet to pay on delivery or pickup."""
         method = self.payment_method
         is_due = method and method.id == "on_delivery" and self.payment is None
+        return (self.total or 0) if is_due else 0
+
+    def due_on_invoice(self) -> int:
+        """Return the amount that the customer has yet to pay on invoice."""
+        is_due = self.invoice_days and self.status == "placed" and self.payment is None
         return (self.total or 0) if is_due else 0
 
     def unrefunded_units(self) -> list[tuple[ShownLine, int]]:

@@ -25,6 +25,7 @@ from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, owners
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.copies import with_additions, with_exchanges, with_successor
+from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.responses import to_response as to_response
 from cartnet.shop.orders.results import Order, Orders, StaffEntry
@@ -347,7 +348,7 @@ def place(
     if order.staff_entry is not None:
         entry = decode_entry(order.staff_entry)
         if not allocated.total:
-            entry, payment_seconds = replace(entry, paid_by=None), 0
+            entry, payment_seconds = replace(entry, paid_by=None, invoice_days=None), 0
         elif entry.paid_by:
             reference, payment_seconds = entry.reference or entry.paid_by, 0
         elif payment_seconds and (
@@ -355,11 +356,14 @@ def place(
             or old_rules.STAFF_PAYMENT_TIME.is_available(group.version(tables))
         ):
             payment_seconds = max(payment_seconds, _STAFF_PAYMENT_SECONDS)
+        kept = replace(entry, reference=None, account=None, invoice_days=None)
         order = replace(
             owners.assign(tables, order, entry),
-            staff_entry=_encode_optional(replace(entry, reference=None, account=None)),
-            delivery="shipped" if entry.handed_over else None,
+            staff_entry=_encode_optional(kept),
+            invoice_days=entry.invoice_days,
         )
+        if entry.handed_over:
+            order = with_due_date(tables, now, replace(order, delivery="shipped"))
     holders = [PREORDER_HOLDER + ln.item for ln in allocated.lines if ln.preorder_date]
     invoice_at = None if breakdown is None else breakdown.invoice_at
     if holders and invoice_at == "shipment" and invoices_in_advance(tables):

@@ -78,6 +78,14 @@ for a while those whose payment an older release recorded. The last test is an e
 so that PostgreSQL expects few rows, and does not read all payments to check them.
 """
 
+IS_OWED_ON_INVOICE: Final = (
+    "invoice_days IS NOT NULL AND status IS NULL AND is_settled = 0"
+)
+"""The SQL condition of an index of the orders that are still to be paid on invoice.
+
+No older release writes these orders, so ``is_settled`` is conclusive for them.
+"""
+
 HELD_NUMBER: Final = "(number + 0)"
 """The number by which held orders are paged. Only their own index has this expression,
 so neither engine walks the index of all order numbers.
@@ -175,6 +183,11 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
             Since(versions.V13),
         ),
         f"orders_owed ON orders (delivery, log_index) WHERE {MAY_OWE_ON_DELIVERY}",
+        (
+            "orders_on_invoice ON orders (due_at, log_index)"
+            f" WHERE {IS_OWED_ON_INVOICE}",
+            Since(versions.V15),
+        ),
         "orders_outside_books ON orders (log_index)"
         " WHERE invoice_at IS NULL AND placed_at IS NOT NULL",
     ),
@@ -234,6 +247,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar return_plan: The ``ReturnPlan`` of its cancellation as JSON, with the units
         to restock. It may be null after an expiry, after a refund in Stripe's
         dashboard, or if the cancellation is older than format version 15.
+    :ivar invoice_days: The payment term of an order on invoice; null for any other.
+    :ivar due_at: The end of that term in Unix time, once it has started.
     """
 
     log_index: int
@@ -280,6 +295,8 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     assigned_by: Annotated[str | None, Since(versions.V15)] = None
     added_to: Annotated[int | None, Since(versions.V15)] = None
     return_plan: Annotated[str | None, Since(versions.V15)] = None
+    invoice_days: Annotated[int | None, Since(versions.V15)] = None
+    due_at: Annotated[int | None, Since(versions.V15)] = None
     lines: tuple[OrderLineRow, ...] = ()
 
     @property

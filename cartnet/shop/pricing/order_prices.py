@@ -141,11 +141,10 @@ def price_order(
         return prices.missing
     staff = choice.staff
     is_due = prices.total > 0 and not (staff is not None and staff.is_paid)
-    if is_due and choice.is_handed_over:
+    is_paid_first = is_due and not choice.on_invoice
+    if is_paid_first and choice.is_handed_over:
         return Declined("payment_missing")
-    method = (
-        _choose_payment(prices, settings, choice.payment_method) if is_due else None
-    )
+    method = _choose_payment(prices, settings, choice) if is_due else None
     if isinstance(method, Declined):
         return method
     if staff is not None and method and method.id == "stripe" and not staff.is_mailed:
@@ -169,7 +168,7 @@ def price_order(
             seller=settings.seller,
             currency=settings.currency,
             decimals=settings.decimals,
-            payment_seconds=payment_seconds(settings, method) if is_due else 0,
+            payment_seconds=payment_seconds(settings, method) if is_paid_first else 0,
         )
     if for_books:
         rates = prices.rates
@@ -387,14 +386,17 @@ def _offered(prices: Prices, settings: Settings) -> list[PaymentMethod]:
 
 
 def _choose_payment(
-    prices: Prices, settings: Settings, wanted: str | None
+    prices: Prices, settings: Settings, choice: Choice
 ) -> PaymentMethod | Declined | None:
     """Return the method by which an order is paid, or None if it needs none.
 
-    If ``wanted`` is None, prefer the method ``outside`` (an external payment provider),
+    If none was chosen, prefer the method ``outside`` (an external payment provider),
     as the call ``checkout`` promises. If it is not offered for this order,
     choose the first usable method.
     """
+    if choice.on_invoice:
+        return _choose_transfer(settings)
+    wanted = choice.payment_method
     offered = {method.id: method for method in _offered(prices, settings)}
     if wanted is None and not settings.payment_methods:
         return None
@@ -407,6 +409,14 @@ def _choose_payment(
     if prices.total < (method.minimum or 0):
         return Declined("payment_minimum", method.minimum)
     return method
+
+
+def _choose_transfer(settings: Settings) -> PaymentMethod | Declined:
+    """Return the method of an order on invoice, whatever its limits at the checkout."""
+    for method in settings.payment_methods:
+        if method.id == "bank_transfer":
+            return replace(method, shipping_methods=())
+    return Declined("payment_method_unavailable")
 
 
 def payment_seconds(settings: Settings, method: PaymentMethod | None) -> int:

@@ -64,6 +64,7 @@ class Choice(
     :ivar trial: The SHA-256 of a trial link's secret.
     :ivar restock: For an exchange, the returned units. They are restocked in the log
         entry that allocates the exchange's own stock.
+    :ivar on_invoice: Whether staff let the buyer pay by bank transfer after shipping.
     """
 
     country: str | None = None
@@ -75,6 +76,7 @@ class Choice(
     staff_discount: Annotated[StaffDiscount | None, Since(versions.V11)] = None
     trial: Annotated[str | None, Since(versions.V13)] = None
     restock: Annotated[ReturnedUnits | None, Since(versions.V14)] = None
+    on_invoice: Annotated[bool, Since(versions.V15)] = False
 
     @property
     def is_handed_over(self) -> bool:

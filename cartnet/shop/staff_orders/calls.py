@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Annotated, Final, Literal
 
+from msgspec import Meta
+
 from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.objects.layout import Since
@@ -33,6 +35,7 @@ from cartnet.shop.refunds.calls import RequestedLineArgs
 from cartnet.shop.settings.field_types import VatId
 from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy
 
+_InvoiceDays = Annotated[int, Meta(ge=1, le=365, description="1 to 365 days")]
 _Units = tuple[RequestedLineArgs, ...]
 _UNITS: Final = "objects with item and quantity"
 
@@ -78,7 +81,7 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     :ivar paid: Records money that has already arrived. It needs ``expected_total``, and
         excludes ``payment_method``.
     :ivar handed_over: The buyer has the goods, so no address is needed. It needs
-        ``paid``, unless the total is 0.
+        ``paid`` or ``invoice_days``, unless the total is 0.
     :ivar notify: If false, the buyer gets no email about the order's creation.
     :ivar copied_from: The original order, which then lists this one in its ``copies``.
         A plain copy is not listed if the original's shard did not respond.
@@ -115,6 +118,12 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
         If that account's shard is down, the call is ``unavailable`` with the reason
         ``account_unavailable``. The argument excludes ``replaces``, ``returned`` and
         ``ships_with``, because those orders belong to their original's owner.
+    :ivar invoice_days: Ships the order first, and gives the buyer this many days from
+        its first shipment or invoice to pay by bank transfer. It excludes ``paid``, and
+        any other ``payment_method``. The shop must have the method ``bank_transfer``,
+        or the order fails with the reason ``payment_method_unavailable``. That method's
+        ``minimum`` and ``shipping_methods`` do not apply. An order whose total is 0
+        ignores this argument.
     """
 
     lines: Logged[
@@ -138,6 +147,7 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     ships_with: Logged[OrderId] | None = None
     any_shipping: Annotated[Flag | None, Omittable(versions.V15)] = None
     user: Annotated[Logged[SingleLine] | None, Since(versions.V15)] = None
+    invoice_days: Annotated[Logged[_InvoiceDays] | None, Since(versions.V15)] = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
@@ -196,8 +206,8 @@ CREATE_ORDER: Final = Call(
     " retry returns the same outcome, or `conflict` if the arguments differ or the"
     " order's shard was declared lost."
     " The setting `guests` and the limits on unpaid orders do"
-    " not apply. An unpaid order gets a day to be paid. A line's `price`, a discount"
-    " without a code, `shipping_price` and `paid`"
+    " not apply. An `unpaid` order gets a day to be paid. A line's `price`, a discount"
+    " without a code, `shipping_price`, `paid` and `invoice_days`"
     " also need the right `payments`",
     PlacedOrder,
     right="orders",
@@ -224,7 +234,8 @@ GET_ORDER_COPY: Final = Call(
     OrderCopyArgs,
     "staff",
     "Get the `arguments` with which `create_order` repeats an order. Unless they have"
-    " `paid`, add how the buyer pays. If you have the right `payments`, the copy"
+    " `paid` or `invoice_days`, add how the buyer pays."
+    " If you have the right `payments`, the copy"
     " normally has the original's total and taxes. They can differ if an item is"
     " `missing`, the currency or tax settings have changed, a pickup is no longer"
     " possible, or the original is a cancelled exchange",

@@ -86,6 +86,8 @@ class Drafter:
         obstacle = None
         if original.status == "cancelled" and not (obstacle := self._find_obstacle()):
             arguments |= self._successor_arguments()
+        if original.invoice_days and self.may_charge and "paid" not in arguments:
+            arguments["invoice_days"] = original.invoice_days
         missing = [
             MissingItem(line.item, line.name)
             for line in original.lines

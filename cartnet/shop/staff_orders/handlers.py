@@ -211,6 +211,7 @@ class StaffOrderHandlers:
         has_contact = contact != contacts.NO_CONTACT
         settings = await self._settings.get(context.deadline)
         currency = await self._currency.of_settings(settings, context.deadline)
+        choice = staff_choice_from(args, settings.language, mail=self._mail)
         return _choose_command(args)(
             session=None,
             key=key,
@@ -221,7 +222,7 @@ class StaffOrderHandlers:
             currency=currency.code,
             decimals=currency.decimals,
             seller=None if settings.address is None else settings.seller,
-            choice=staff_choice_from(args, settings.language, mail=self._mail),
+            choice=replace(choice, on_invoice=args.invoice_days is not None),
             username=guest_name(caller, key),
             lines=tuple([RequestedLine(ln.item, ln.quantity) for ln in args.lines]),
             entry=StaffEntry(
@@ -237,6 +238,7 @@ class StaffOrderHandlers:
                 to_requested(args.returned),
                 ships_with=args.ships_with is not None,
                 restock_returned=await self._restocks_returned(context),
+                invoice_days=args.invoice_days,
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),
             texts=args.stored_texts,

@@ -190,6 +190,10 @@ class StaffOrderRoutes:
                 "Changing a price, giving a discount or recording a payment needs the"
                 " right `payments`.",
             )
+        if args.invoice_days is not None and "payments" not in staff.rights:
+            raise ApiError(
+                "forbidden", "Entering an order on invoice needs the right `payments`."
+            )
         if args.user is not None and "customers" not in staff.rights:
             raise ApiError(
                 "forbidden",
@@ -212,6 +216,10 @@ def _refuse_repeats(args: StaffOrderArgs | calls.ExchangeArgs) -> None:
 def _refuse_contradictions(args: StaffOrderArgs) -> None:
     if args.paid and args.payment_method:
         _refuse("payment_method", "is for a later payment: omit it, or omit paid")
+    if args.invoice_days and args.paid:
+        _refuse("invoice_days", "is for a later payment: omit it, or omit paid")
+    if args.invoice_days and args.payment_method not in (None, "bank_transfer"):
+        _refuse("payment_method", "must be bank_transfer for an invoice: omit it")
     for name in ("shipping_method", "shipping_price") if args.handed_over else ():
         if getattr(args, name) is not None:
             _refuse(name, "is for a shipment: omit it, or omit handed_over")
