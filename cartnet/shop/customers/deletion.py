@@ -21,7 +21,13 @@ from cartnet.shop.machines import idempotency, old_rules, revocations
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders.results import RELEASED
-from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+from cartnet.shop.orders.tables import (
+    IS_OWED_ON_INVOICE,
+    MAY_OWE_ON_DELIVERY,
+    PAYMENT_METHOD,
+    OrderEventRow,
+    OrderRow,
+)
 from cartnet.shop.refunds.disputes import EVENT_KINDS
 from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
@@ -36,7 +42,7 @@ ORDERS_ANONYMISED_AT_ONCE_MAX: Final = 256
 
 OPEN_ORDER_SECONDS_MAX: Final = 90 * 24 * 3600
 """An unshipped order blocks the deletion of its account for at most this long. For a
-pre-order, the time counts from its release.
+pre-order, the time counts from its release. A debt does so for as long after it is due.
 """
 
 OPEN_ORDERS_LISTED_MAX: Final = 10
@@ -89,6 +95,19 @@ _IS_SWAPPED: Final = (
 An order is open while a swap is pending. A swapped order that is unshipped is also open
 while it waits for a pre-order, or if it was swapped or released after a given time.
 ``_WAS_WAITING`` finds only orders that began as pre-orders.
+"""
+
+_IS_OWED: Final = (
+    f"is_trial = 0 AND ({IS_OWED_ON_INVOICE} AND due_at > ?"  # noqa: S608 (made of constants)
+    f" OR {MAY_OWE_ON_DELIVERY} AND delivery = 'shipped'"
+    f" AND {PAYMENT_METHOD} = 'on_delivery'"
+    " AND NOT EXISTS (SELECT 1 FROM payments WHERE log_index = orders.log_index)"
+    " AND EXISTS (SELECT 1 FROM order_events e WHERE order_index = orders.log_index"
+    " AND e.what = 'shipped' AND e.at > ?))"
+)
+"""The SQL condition for the unpaid orders whose payment fell due after a given time.
+
+A payment on delivery is due when its order is shipped. A test order is no debt.
 """
 
 _HAS_STEP: Final = (
@@ -157,6 +176,9 @@ def open_orders(
     times = [now - OPEN_ORDER_SECONDS_MAX] * len(reasons)
     if old_rules.ORDER_STEPS.is_available(group.version(tables)):
         reasons.append(_HAS_STEP)
+    if old_rules.OPEN_DEBTS.is_available(group.writers_version(tables)):
+        reasons.append(_IS_OWED)
+        times += [group.to_wall_time(tables, now) - OPEN_ORDER_SECONDS_MAX] * 2
     return tables.select(
         OrderRow,
         f"{column} = ? AND log_index > ? AND ({' OR '.join(reasons)})"
@@ -175,7 +197,7 @@ def has_open_orders(
     return CommandRejected(
         "conflict",
         f"This {customer} has open orders. {subject} can be deleted once they have "
-        "been shipped or cancelled and any refunds have been paid.",
+        "been shipped and paid for, or cancelled, and any refunds have been paid.",
         {"orders": ids},
     )
 

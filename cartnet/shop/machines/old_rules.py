@@ -244,5 +244,8 @@ COUNTED_UNITS: Final = Capability(versions.V15)
 REFUND_RESTOCKS: Final = Capability(versions.V15)
 """A full refund in Stripe's dashboard restocks the goods of an unpacked order."""
 
+OPEN_DEBTS: Final = Capability(versions.V15)
+"""A recent debt on delivery or on invoice keeps its order from being erased."""
+
 SUCCESSION: Final = Capability(versions.V15)
 """A product keeps its values, sales and codes when it loses variants or its group."""

@@ -9,6 +9,7 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.base.limits import CART_LINES_MAX
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
@@ -116,6 +117,9 @@ class FindOrders(Arguments, frozen=True):
     :ivar any_refund: Selects the orders for which any refund is due, even a partial
         one.
     :ivar owed_on_delivery: Selects the orders that are still to be paid on delivery.
+    :ivar owed_on_invoice: Selects the orders that are still to be paid on invoice.
+    :ivar overdue: Selects the orders that are still to be paid on invoice a day or more
+        after their ``due_at``.
     :ivar partial: Leaves out the shards that do not respond, instead of failing. The
         response names them in ``missing_shards``.
     :ivar on_hold: Selects the unshipped orders with a hold of the kind ``holder``,
@@ -151,6 +155,8 @@ class FindOrders(Arguments, frozen=True):
     buyer: Email | None = None
     uninvoiced: Flag = False
     exchange_problem: Flag = False
+    owed_on_invoice: Annotated[Flag, Since(versions.V15)] = False
+    overdue: Annotated[Flag, Since(versions.V15)] = False
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):

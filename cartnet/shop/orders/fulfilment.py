@@ -159,7 +159,7 @@ def mark(
     if order.counted_changes >= ORDER_CHANGES_MAX:
         return CHANGED_TOO_OFTEN
     is_added = bool(command.another_parcel and order.tracking not in (None, tracking))
-    if delivery == "shipped":
+    if delivery in ("shipped", "returned"):  # Both cause an invoice.
         marked = with_due_date(tables, now, marked)
     kind = command.delivery
     record(tables, now, marked, kind, command.by, *notes, another_parcel=is_added)

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.shop.orders.due_dates import owed_sql
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, on_hold_sql
@@ -106,15 +107,22 @@ class _Sale(msgspec.Struct, gc=False):
     source: str = UNKNOWN
 
 
-def count_orders(tables: Tables) -> OrderListCounts:
-    """Count the orders that need attention, up to ``ORDERS_COUNTED_MAX`` per kind."""
+def count_orders(tables: Tables, now: int = 0) -> OrderListCounts:
+    """Count the orders that need attention, up to ``ORDERS_COUNTED_MAX`` per kind.
 
-    def count(rows: str) -> int:
+    :param now: The wall-clock time, which decides which orders are overdue.
+    """
+
+    def count(rows: str, *values: int) -> int:
         tables.cursor.execute(
             f"SELECT COUNT(*) FROM (SELECT 1 FROM {rows} LIMIT ?) AS counted",  # noqa: S608 (made of constants)
-            (ORDERS_COUNTED_MAX,),
+            (*values, ORDERS_COUNTED_MAX),
         )
         return int(tables.cursor.fetchone()[0])
+
+    def count_on_invoice(overdue_at: int | None) -> int:
+        condition, times = owed_sql(tables, overdue_at)
+        return count(f"orders WHERE {condition}", *times)
 
     held = build_held_query(tables)
     owed, owed_shipped = _count_owed_on_delivery(tables)
@@ -126,6 +134,8 @@ def count_orders(tables: Tables) -> OrderListCounts:
         refunds_due=count(_REFUND_DUE),
         packed=count(_PACKED),
         on_hold=count(f"orders WHERE placed_at IS NOT NULL AND {on_hold_sql(held)}"),
+        owed_on_invoice=count_on_invoice(None),
+        overdue=count_on_invoice(now),
     )
 
 

@@ -87,12 +87,17 @@ class OrderListCounts(OrderCounts, frozen=True):
     :ivar owed_on_delivery: The orders that are still to be paid on delivery.
     :ivar owed_after_shipping: The shipped or collected orders that are still to be paid
         on delivery.
+    :ivar owed_on_invoice: The orders that are still to be paid on invoice.
+    :ivar overdue: The orders that are still to be paid on invoice a day or more after
+        their ``due_at``.
     """
 
     packed: int
     on_hold: int
     owed_on_delivery: int
     owed_after_shipping: int
+    owed_on_invoice: int = 0
+    overdue: int = 0
 
 
 class DayVisits(msgspec.Struct, frozen=True):

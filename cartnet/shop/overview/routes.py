@@ -87,7 +87,7 @@ class OverviewRoutes:
         settings = self._settings.current
         dates, midnights = self._last_days(context.args.days, settings.timezone)
         shards = await self._readers(deadline)
-        counts = await _count_orders(shards)
+        counts = await self._count_orders(shards)
         source_days = None if settings.statistics == "off" else context.args.source_days
         if source_days is None:
             parts, sources = await _read_sales(shards, midnights), None
@@ -135,7 +135,18 @@ class OverviewRoutes:
     ) -> OrderListCounts:
         deadline = context.deadline
         await self._rights.require(context.request.session, "orders", deadline)
-        return await _count_orders(await self._readers(deadline))
+        return await self._count_orders(await self._readers(deadline))
+
+    async def _count_orders(self, shards: Iterable[ShardReader]) -> OrderListCounts:
+        """Add up the shards' counts."""
+        call = calls.COUNT_ORDERS(now=int(self._environment.wall()))
+        counts = await gather(shard.ask(call) for shard in shards)
+        rows = [msgspec.structs.asdict(each) for each in counts]
+        totals = {
+            name: min(sum(row[name] for row in rows), ORDERS_COUNTED_MAX)
+            for name in OrderListCounts.__struct_fields__
+        }
+        return OrderListCounts(**totals)
 
     async def _readers(self, deadline: float) -> list[ShardReader]:
         shards = await self._forwarder.shards.all(deadline)
@@ -230,17 +241,6 @@ async def _read_sales(
 ) -> list[SalesPart]:
     read = await gather(shard.read_sales(midnights, sources_since) for shard in shards)
     return [part for parts in read for part in parts]
-
-
-async def _count_orders(shards: Iterable[ShardReader]) -> OrderListCounts:
-    """Add up the shards' counts."""
-    counts = await gather(shard.ask(calls.COUNT_ORDERS()) for shard in shards)
-    rows = [msgspec.structs.asdict(each) for each in counts]
-    totals = {
-        name: min(sum(row[name] for row in rows), ORDERS_COUNTED_MAX)
-        for name in OrderListCounts.__struct_fields__
-    }
-    return OrderListCounts(**totals)
 
 
 def _sales_by_currency(

@@ -177,7 +177,12 @@ class _Comparison:
     def _describe_new_order(self, order: OrderRow) -> Iterator[tuple[str, str]]:
         """Yield the kind and the text of each loss that came with an order."""
         name, total = self._name(order.order_id), _money(order, order.total)
-        yield "order", f"{name.removeprefix('order ')}, {total}"
+        term = (
+            f", on invoice with {order.invoice_days} days to pay"
+            if order.invoice_days
+            else ""
+        )
+        yield "order", f"{name.removeprefix('order ')}, {total}{term}"
         if order.staff_entry is None:
             return
         entry = decode_entry(order.staff_entry)

@@ -23,7 +23,8 @@ if TYPE_CHECKING:
 ORDERS_PER_EXPORT_PAGE: Final = 250
 """The number of orders that an export holds in memory at once."""
 
-_FLAGS: Final = ("refund", "any_refund", "owed_on_delivery", "on_hold")
+_INVOICE_FLAGS: Final = ("owed_on_invoice", "overdue")
+_FLAGS: Final = ("refund", "any_refund", "owed_on_delivery", "on_hold", *_INVOICE_FLAGS)
 FILTERS: Final = ("status", "delivery", "user", "text", *_FLAGS)
 """The query parameters that are passed on to ``find_orders`` as filters."""
 
@@ -47,6 +48,7 @@ async def generate_orders(
         info.currency,
         await _has_moved_payment(shop, search, page),
         has_sources=info.statistics == "all",
+        has_due_dates=any(search.get(flag) for flag in _INVOICE_FLAGS),
     )
     yield csv_format.rows(page.orders, with_header=True)
     while page.next is not None:

@@ -84,6 +84,9 @@ report instead.
     have this column.
 :column Source, Medium, Campaign: Where the customer came from, if that is known. Only a
     shop whose statistics record the sources of orders has these columns.
+:column Due date: The day on which the payment on invoice is due, once the order has
+    been shipped or invoiced. Only files of the orders that are owed on invoice, or
+    overdue, have this column.
 """
 
 
@@ -100,7 +103,8 @@ class OrderCsvFormat(CsvFormat):
     :ivar decimals: the number of decimals for orders that did not record their own.
     :ivar currency: the currency code for orders that did not record their own.
     :ivar has_moves: whether the file has the column for moved payments.
-    :ivar has_sources: whether the file ends with the columns for the orders' sources.
+    :ivar has_sources: whether the file has the columns for the orders' sources.
+    :ivar has_due_dates: whether the file has the column for due dates.
     """
 
     timezone: ZoneInfo
@@ -108,6 +112,7 @@ class OrderCsvFormat(CsvFormat):
     currency: str | None = None
     has_moves: bool = False
     has_sources: bool = False
+    has_due_dates: bool = False
 
     def rows(self, orders: Iterable[Order], *, with_header: bool = False) -> bytes:
         """Return one row per order, after a header row if ``with_header`` is set."""
@@ -116,6 +121,8 @@ class OrderCsvFormat(CsvFormat):
             header.append("Payment moved to")
         if self.has_sources:
             header += ["Source", "Medium", "Campaign"]
+        if self.has_due_dates:
+            header.append("Due date")
         return self.encode(map(self._row, orders), header if with_header else None)
 
     def _row(self, order: Order) -> tuple[str, ...]:
@@ -157,7 +164,13 @@ class OrderCsvFormat(CsvFormat):
             *(escape_cell(value) for _, value in labelled_values(contact)),
             *([payment_moved_to(order)] if self.has_moves else []),
             *(_source_cells(order) if self.has_sources else ()),
+            *([self._due_date(order)] if self.has_due_dates else []),
         )
+
+    def _due_date(self, order: Order) -> str:
+        if order.due_at is None:
+            return ""
+        return f"{datetime.fromtimestamp(order.due_at, self.timezone):%Y-%m-%d}"
 
     def _rate_cells(self, order: Order, money: _MoneyFormat) -> list[str]:
         """Return each tax rate's cells: net amount and tax, for sales and refunds."""

@@ -118,6 +118,7 @@ def test_order_counts(shop: BerlinShop) -> None:
     shop.order(shop.ann)
     counts = {"to_pack": 1, "packed": 2, "on_hold": 0, "unpaid": 0, "refunds_due": 0}
     counts |= {"owed_on_delivery": 0, "owed_after_shipping": 0}
+    counts |= {"owed_on_invoice": 0, "overdue": 0}
 
     assert shop.staff("get_order_counts") == counts
     assert code_of(shop.ask, "get_order_counts", shop.ann) == "forbidden"

@@ -7,7 +7,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.replication.objects.tables import among, padded
-from cartnet.shop.orders import contacts, exchanges
+from cartnet.shop.orders import contacts, due_dates, exchanges
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.references import parse_order_number
@@ -119,6 +119,11 @@ def sql_conditions(
         conditions.append(HAS_REFUND_DUE)
     if criteria.owed_on_delivery:
         conditions.append(_IS_OWED_ON_DELIVERY)
+    if criteria.owed_on_invoice or criteria.overdue:
+        overdue_at = criteria.now if criteria.overdue else None
+        owed, times = due_dates.owed_sql(tables, overdue_at)
+        conditions.append(f"log_index IN (SELECT log_index FROM orders WHERE {owed})")  # noqa: S608
+        values += times
     if criteria.uninvoiced:
         conditions.append(_IS_UNINVOICED)
     if criteria.exchange_problem:

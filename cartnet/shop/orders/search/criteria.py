@@ -28,6 +28,10 @@ class OrderFilter(msgspec.Struct, frozen=True):
     :ivar any_refund: Whether to select only the orders for which any refund is due.
     :ivar owed_on_delivery: Whether to select only the orders that are to be paid on
         delivery, and are not paid, cancelled or returned.
+    :ivar owed_on_invoice: Whether to select only the orders that are to be paid on
+        invoice, and are not paid or cancelled.
+    :ivar overdue: Whether to select only those of them that are overdue at ``now``.
+    :ivar now: The wall-clock time at which the search began.
     :ivar uninvoiced: Whether to select only the paid pre-orders without an invoice.
     :ivar exchange_problem: Whether to select only the orders that have that field.
     :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
@@ -51,6 +55,9 @@ class OrderFilter(msgspec.Struct, frozen=True):
     buyer: str | None = None
     uninvoiced: bool = False
     exchange_problem: bool = False
+    owed_on_invoice: bool = False
+    overdue: bool = False
+    now: int = 0
 
 
 class OrderPosition(NamedTuple):

@@ -164,7 +164,12 @@ def _select_newest(
     where, values = matching
     # Adding 0 keeps the database from preferring the index of times to a narrower one.
     is_narrow = (
-        criteria.numbers or criteria.text or criteria.buyer or criteria.uninvoiced
+        criteria.numbers
+        or criteria.text
+        or criteria.buyer
+        or criteria.uninvoiced
+        or criteria.owed_on_invoice
+        or criteria.overdue
     )
     time = "placed_at + 0" if is_narrow else "placed_at"
     where += f" ORDER BY {time} DESC, log_index DESC LIMIT ?"

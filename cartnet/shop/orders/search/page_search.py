@@ -40,7 +40,7 @@ class PageSearch:
     """
 
     def __init__(self, criteria: OrderFilter, now: int) -> None:
-        self._criteria = criteria
+        self._criteria = replace(criteria, now=now)
         self._now = now
         self._events_since = now - COMMIT_SECONDS_MAX
         self._progress: _Progress | None = None
