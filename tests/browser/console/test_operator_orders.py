@@ -118,10 +118,6 @@ def test_find_pack_ship_and_return(browsers: Browsers, shop: ShopHelper) -> None
     shown = fetch_order(shop, order)
     assert (shown["delivery"], shown["tracking"]) == ("shipped", "99.00.1")
     page.locator("#lead").get_by_role("link", name="Orders").click()
-    expect(
-        page.get_by_text("No orders in “To pack” match your search.")
-    ).to_be_visible()
-    page.get_by_role("link", name="Search all orders").click()
     expect(order_row(page, order)).to_contain_text("Shipped")
 
     order_row(page, order).get_by_role("link").click()
@@ -224,22 +220,21 @@ def test_bulk_print_and_pack(browsers: Browsers, shop: ShopHelper) -> None:
 
 
 def test_bulk_ship(browsers: Browsers, shop: ShopHelper) -> None:
-    """One dialog ships all selected orders that are packed, and skips the others."""
+    """One dialog ships all selected orders that may leave, and skips the others."""
     item = shop.put_item(shop.unique_name("BOWL"), "Bowl")
     orders = [place_order(shop, item) for _ in range(3)]
-    for order in orders[:2]:
-        wanted = {"order": order["id"], "delivery": "packed"}
-        shop.operator.call("mark_order", wanted)
+    shop.operator.call("mark_order", {"order": orders[0]["id"], "delivery": "packed"})
+    shop.operator.call("cancel_order", {"order": orders[2]["id"]})
     page = open_page(browsers, shop, "orders?show=all")
     for order in orders:
         page.get_by_label(f"Select order {order['number']}", exact=True).check()
     page.get_by_role("button", name="Mark as shipped …").click()
-    modal = dialog(page, "Ship 2 packed orders?")
+    modal = dialog(page, "Ship 2 orders?")
     expect(modal).to_contain_text("if email is set up")
     assert violations(page) == []
     modal.get_by_role("button", name="Mark as shipped", exact=True).click()
     expect(page.get_by_text("2 orders shipped.", exact=True).first).to_be_visible()
-    for order, state in zip(orders, ("Shipped", "Shipped", "To pack"), strict=True):
+    for order, state in zip(orders, ("Shipped", "Shipped", "Cancelled"), strict=True):
         expect(order_row(page, order)).to_contain_text(state)
 
 

@@ -36,6 +36,18 @@ async function findText(filters) {
   return text && text !== filters.text ? find({ ...filters, text }) : page;
 }
 
+/** Resolve to the orders on all pages of `findOrders`. */
+export async function findAllOrders(filters) {
+  const orders = [];
+  let before = null;
+  do {
+    const page = await findOrders({ ...filters, ...(before && { before }) });
+    orders.push(...page.orders);
+    before = page.next;
+  } while (before);
+  return orders;
+}
+
 /** Resolve to the newest orders that match some filters, in whole pages up to `count`. */
 export async function findNewestOrders(filters, count) {
   const orders = [];

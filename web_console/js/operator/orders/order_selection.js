@@ -4,12 +4,13 @@ import { newIdempotencyKey } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
-import { showReadErrorIn } from "../widgets/error_notice.js";
+import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
-import { orderName } from "./order_labels.js";
+import { awaitsConfirmation, openPaymentsDialog } from "./bulk_payments.js";
+import { isPickup, listOrders, orderName } from "./order_labels.js";
 import { loadWithdrawalWarnings, openShippingDialog, partnerWarning } from "./shipping_dialog.js";
-import { mayShip, problemHolds } from "./shipping_holds.js";
+import { mayShip, partnersOf, problemHolds } from "./shipping_holds.js";
 import { setDelivery } from "./steps/delivery_steps.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
@@ -21,11 +22,12 @@ export class OrderSelection {
   #dismissUndo = () => {}; // Dismisses the toast that offers to undo.
 
   /**
-   * @param mainButton the page's primary button, which gives up that style to Pack or Ship
+   * @param mainButton the page's primary button, which gives up that style to an action
+   * @param pickButton the button that prints the pick list
    * @param reload an async function that reloads the order list
    */
-  constructor({ slips, account, mainButton }, reload) {
-    Object.assign(this, { slips, account, mainButton, reload });
+  constructor({ slips, account, mainButton, pickButton }, reload) {
+    Object.assign(this, { slips, account, mainButton, pickButton, reload });
     this.all = h("input", {
       type: "checkbox",
       onchange: () => this.select(this.#orders, this.all.checked),
@@ -49,37 +51,32 @@ export class OrderSelection {
       },
       "Mark as shipped …",
     );
-    this.tools = h(
-      "div",
-      { class: "row-s" },
-      h(
-        "button",
-        {
-          type: "button",
-          class: "button small",
-          onclick: () => print(),
-        },
-        icon("print"),
-        h("span", { class: "long-label" }, "Print packing slips"),
-      ),
-      this.pack,
-      this.ship,
+    this.pay = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => this.#pay() },
+      "Mark as paid …",
+    );
+    this.print = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => print() },
+      icon("print"),
+      h("span", { class: "long-label" }, "Print packing slips"),
     );
     this.errors = h("div", { role: "alert" });
     this.element = h(
       "div",
       { class: "orders-bar" },
       h("label", { class: "check" }, this.all, this.count),
-      this.tools,
+      h("div", { class: "row-s" }, pickButton, this.print, this.pack, this.ship, this.pay),
     );
   }
 
   /**
    * Update the selection for the listed `orders` and their `rows`. `more` is true if there are
-   * further pages.
+   * further pages. `areToPack` is true if the whole list can have a pick list.
    */
-  show(orders, rows, more) {
-    Object.assign(this, { rows, more });
+  show(orders, rows, more, areToPack) {
+    Object.assign(this, { rows, more, areToPack });
     this.#orders = orders;
     const listedIds = new Set(orders.map(({ id }) => id));
     for (const id of this.#ids) if (!listedIds.has(id)) this.#ids.delete(id);
@@ -92,6 +89,16 @@ export class OrderSelection {
       else this.#ids.delete(id);
     }
     this.#draw();
+  }
+
+  /** Return an order and its listed partners. An addition names only its original. */
+  parcelOf(order) {
+    const parcel = new Set([order]);
+    for (const member of parcel) {
+      const ids = partnersOf(member).map(({ id }) => id);
+      for (const each of this.#orders) if (ids.includes(each.id)) parcel.add(each);
+    }
+    return [...parcel];
   }
 
   get selected() {
@@ -111,17 +118,22 @@ export class OrderSelection {
         : `${plural(orders.length, "order")}${this.more ? " and more" : ""}`,
     );
     this.element.hidden = orders.length === 0;
-    this.tools.hidden = selected.length === 0;
+    this.pickButton.hidden = !this.areToPack && !selected.some(isToBeFetched);
+    this.print.hidden = selected.length === 0;
     this.pack.hidden = !selected.some(hasDelivery("open"));
-    this.ship.hidden = !selected.some(hasDelivery("packed"));
-    this.ship.classList.toggle("primary", this.pack.hidden);
-    this.mainButton.classList.toggle("primary", this.pack.hidden && this.ship.hidden);
+    this.ship.hidden = !selected.some(canLeave);
+    this.pay.hidden = !(
+      selected.some(awaitsConfirmation) && this.account.hasPermission("payments")
+    );
+    const buttons = [this.pack, this.ship, this.pay, this.mainButton];
+    const primary = buttons.find(({ hidden }) => !hidden);
+    for (const button of buttons) button.classList.toggle("primary", button === primary);
     if (this.element.isConnected) this.slips.show(selected, this.account);
   }
 
   async #pack() {
     if (this.busy) return;
-    const orders = this.#selectedOrders("open");
+    const orders = this.selected.filter(hasDelivery("open"));
     const send = () => this.#mark(orders, "packed");
     const done = (packed) => {
       if (packed.length === 0) return;
@@ -155,12 +167,13 @@ export class OrderSelection {
 
   /** Ask for confirmation first, because shipping notifies the customers and cannot be undone. */
   async #ship() {
-    const orders = this.#selectedOrders("packed");
+    const orders = this.selected.filter(canLeave);
+    const pickups = this.selected.filter(hasDelivery("open")).filter(isPickup);
     const notice = await this.prepareDialog(this.ship, () => loadWithdrawalWarnings(orders));
     if (!notice) return;
     openShippingDialog(orders, {
-      title: `Ship ${plural(orders.length, "packed order")}?`,
-      notice: [partnerWarning(orders), notice],
+      title: `Ship ${plural(orders.length, "order")}?`,
+      notice: [partnerWarning(orders), pickupWarning(pickups), notice],
       description:
         "Customers will see that their order has shipped, and get an email if email is set up. " +
         "You can add a tracking number on each order's page.",
@@ -172,8 +185,9 @@ export class OrderSelection {
     });
   }
 
-  #selectedOrders(delivery) {
-    return this.selected.filter(hasDelivery(delivery));
+  #pay() {
+    if (this.busy) return;
+    openPaymentsDialog(this.selected, (orders, action) => this.#applyToEach(orders, action));
   }
 
   /** Clean up when the user leaves the order list. */
@@ -181,8 +195,14 @@ export class OrderSelection {
     this.#dismissUndo();
   }
 
-  /** Set the delivery status of each order in turn, and resolve to the orders that were updated. */
-  async #mark(orders, delivery) {
+  /** Set the delivery status of each order, and resolve to the orders that were updated. */
+  #mark(orders, delivery) {
+    const mark = (order) => setDelivery(order, delivery, { key: newIdempotencyKey() });
+    return this.#applyToEach(orders, mark);
+  }
+
+  /** Run an action on each order in turn, and resolve to its results. Failed orders are listed. */
+  async #applyToEach(orders, action) {
     this.busy = true;
     this.#dismissUndo();
     this.errors.replaceChildren();
@@ -192,7 +212,7 @@ export class OrderSelection {
       const listError = (error) =>
         errors.push(h("li", {}, `Order ${orderName(order)}: ${error.message}`));
       await attempt(async () => {
-        updated.push(await setDelivery(order, delivery, { key: newIdempotencyKey() }));
+        updated.push(await action(order));
         this.#ids.delete(order.id);
       }, listError);
     }
@@ -209,6 +229,7 @@ export class OrderSelection {
           h("ul", { class: "wrap-anywhere" }, errors),
         ),
       );
+      this.errors.scrollIntoView({ block: "center" });
     }
     return updated;
   }
@@ -217,4 +238,18 @@ export class OrderSelection {
 /** Return a predicate for placed orders that have the given delivery status and may move on. */
 function hasDelivery(expected) {
   return (order) => mayShip(order) && (order.delivery ?? "open") === expected;
+}
+
+/** Return whether an order may be marked as shipped. A pickup must be ready to collect first. */
+function canLeave(order) {
+  return hasDelivery("packed")(order) || (hasDelivery("open")(order) && !isPickup(order));
+}
+
+function isToBeFetched({ status, delivery = "open" }) {
+  return status !== "cancelled" && (delivery === "open" || delivery === "packed");
+}
+
+function pickupWarning(orders) {
+  const text = `Mark ${listOrders(orders)} as packed instead, which means ready to collect.`;
+  return orders.length > 0 && warningNotice("Pickups are not included", text);
 }

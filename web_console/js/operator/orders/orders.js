@@ -4,6 +4,7 @@ import { announce } from "../../lib/announce.js";
 import { ApiError } from "../../lib/api.js";
 import { h, KeyedList, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
+import { printDocument } from "../../lib/invoice.js";
 import { removeConsentByAddress } from "../product_reviews/consent_removal.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { SelectField } from "../widgets/fields.js";
@@ -13,13 +14,14 @@ import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { searchField } from "../widgets/sections.js";
 import { openWithdrawalsNotice } from "../withdrawals/withdrawals.js";
-import { countOrders, findOrders } from "./order_api.js";
+import { countOrders, findAllOrders, findOrders } from "./order_api.js";
 import { UnsettledExchanges } from "./order_copies.js";
 import { exportOrders } from "./order_export.js";
 import { FILTERS } from "./order_labels.js";
 import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
 import { OrderSelection } from "./order_selection.js";
+import { pickList } from "./pick_list.js";
 import { prepareAddressDialog } from "./shipments.js";
 import { backlogNotice, heldBackNotice } from "./undelivered_mail.js";
 import { UnmatchedPayments } from "./unmatched_payments.js";
@@ -33,6 +35,8 @@ const DEFAULT_FILTER = "to-pack";
 const PHONE = matchMedia("(max-width: 39.99rem)");
 const UNIX_TIME = /^\d{1,11}$/;
 const REFUND_FILTER = "pay-back";
+// In the other tabs, orders are ticked because of their money, which partners do not share.
+const PACKING_FILTERS = [DEFAULT_FILTER, "packed", "all"];
 const UNAVAILABLE =
   "Orders cannot be listed because part of the shop is not responding. They will appear when it " +
   "is back.";
@@ -84,7 +88,7 @@ export class Orders {
     this.withdrawals = openWithdrawalsNotice();
     this.exchanges = new UnsettledExchanges();
     this.#makeActions();
-    const parts = { slips, account, mainButton: this.mainButton };
+    const parts = { slips, account, mainButton: this.mainButton, pickButton: this.pickButton };
     this.selection = new OrderSelection(parts, () => this.#load(this.pages.loadedSize));
     this.#makeTable();
     const todos = [this.withdrawals, this.exchanges, this.backlog, this.heldBack];
@@ -127,6 +131,11 @@ export class Orders {
       h("span", {}, "Upload tracking", h("span", { class: "long-label" }, " numbers")),
     );
     this.mainButton = h("a", { class: "button primary", href: "#new-order" }, "New order");
+    this.pickButton = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => this.#printPickList() },
+      "Print pick list",
+    );
     this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
     const exportButton = button("Export …", () => exportOrders(this.shop, this.filter));
     const consentButton = button("Remove consent …", removeConsentByAddress);
@@ -137,6 +146,16 @@ export class Orders {
     const placeShipping = () => (PHONE.matches ? menu.after(shipping) : menu.before(shipping));
     PHONE.addEventListener("change", placeShipping);
     placeShipping();
+  }
+
+  /** Print the pick list of the selected orders, or else of all pages of the list. */
+  async #printPickList() {
+    const { selected } = this.selection;
+    // A list without one shard's orders would look complete on paper.
+    const query = { ...this.#query(), partial: false };
+    const load = () => (selected.length > 0 ? selected : findAllOrders(query));
+    const orders = await this.selection.prepareDialog(this.pickButton, load);
+    if (orders) await printDocument(pickList(orders, this.shop.formatDateTime(Date.now() / 1000)));
   }
 
   #drawSettings() {
@@ -183,8 +202,7 @@ export class Orders {
     this.rows = new KeyedList(
       body,
       ({ id }) => id,
-      (order) =>
-        new OrderRow(order, this, (each, selected) => this.selection.select([each], selected)),
+      (order) => new OrderRow(order, this, (each, selected) => this.#select(each, selected)),
     );
     this.emptyState = h("div", { class: "empty" });
     this.more = h(
@@ -197,6 +215,11 @@ export class Orders {
       },
       "Show more",
     );
+  }
+
+  #select(order, selected) {
+    const withPartners = selected && PACKING_FILTERS.includes(this.filter);
+    this.selection.select(withPartners ? this.selection.parcelOf(order) : [order], selected);
   }
 
   /** Apply the filters, the search text and the period from the URL's `query` parameters. */
@@ -257,7 +280,9 @@ export class Orders {
 
   #onSearch() {
     const text = this.search.value.trim();
-    if (text !== this.text) this.#narrow({ text });
+    if (text === this.text) return;
+    // Staff cannot know in which tab a caller's order is.
+    this.#narrow(text ? { text, filter: "all", method: "", period: null } : { text });
   }
 
   #narrow(changes) {
@@ -364,7 +389,7 @@ export class Orders {
     this.table.hidden = orders.length === 0;
     this.emptyState.hidden = orders.length > 0;
     if (!orders.length) this.#drawEmptyState(loaded);
-    this.selection.show(orders, this.rows, next !== null);
+    this.selection.show(orders, this.rows, next !== null, this.filter === DEFAULT_FILTER);
     this.#drawPeriod();
     this.#drawMissingShards();
   }
@@ -401,8 +426,7 @@ export class Orders {
     }
     const [label] = FILTERS[this.filter];
     const isSearch = this.text || this.method;
-    const isFilteredSearch = isSearch && this.filter !== "all";
-    const scope = isFilteredSearch ? ` in “${label}”` : "";
+    const scope = this.filter !== "all" ? ` in “${label}”` : "";
     const text = !loaded
       ? "Loading orders …"
       : isSearch
@@ -417,13 +441,6 @@ export class Orders {
       icon(loaded && this.filter === DEFAULT_FILTER && !isSearch ? "check" : "box"),
       h("p", {}, text),
       loaded && this.filter === DEFAULT_FILTER && !isSearch && this.#unpaidLink,
-      loaded && isFilteredSearch
-        ? h(
-            "a",
-            { class: "button", href: ordersUrl({ filter: "all", text: this.text }) },
-            "Search all orders",
-          )
-        : null,
     );
   }
 }
