@@ -15,7 +15,12 @@ def shorten_uniquely(text: str, length: int) -> str:
     """Cut a long text short, and append a hash so that different texts stay apart."""
     if len(text) <= length:
         return text
-    return f"{text[: length - _HASH_DIGITS - 1]}-{short_hash(text)}"
+    return f"{kept_prefix(text, length)}-{short_hash(text)}"
+
+
+def kept_prefix(text: str, length: int) -> str:
+    """Return the part of a long text that :func:`shorten_uniquely` keeps."""
+    return text[: length - _HASH_DIGITS - 1]
 
 
 def short_hash(text: str) -> str:

@@ -7,7 +7,11 @@ from typing import TYPE_CHECKING
 
 from cartnet.replication.objects.tables import among
 from cartnet.shop.catalogue import view
-from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.split_ids import (
+    find_long_id_range,
+    id_stem,
+    stem_of_variant,
+)
 from cartnet.shop.catalogue.succession import (
     Product,
     find_visible_variant,
@@ -45,7 +49,7 @@ def find_reviewed_items(
     in_groups, names = among("item_group", groups)
     adopted, _ = among("successor", groups)
     # An import that splits an item into variants hides it, and gives it no group.
-    split = {i.item.rpartition(ID_SEPARATOR)[0]: i for i in items if i.item_group}
+    split = {stem_of_variant(i.item): i for i in items if i.item_group}
     listed, ids = among("item", [*(item.item for item in items), *split])
     members = (
         f"item IN (SELECT item FROM items WHERE {in_groups}"  # noqa: S608
@@ -56,13 +60,17 @@ def find_reviewed_items(
         for condition, parameters in ((members, names * 2), (listed, ids))
         for row in tables.select(ItemRatingRow, condition, *parameters)
     }
+    for bounds in sorted(set(filter(None, map(find_long_id_range, split)))):
+        similar = tables.select(ItemRatingRow, "item > ? AND item < ?", *bounds)
+        rows |= {row.item: row for row in similar if id_stem(row.item) in split}
     tables.load(ItemRow, list(rows))
     found: dict[Product, list[ItemRatingRow]] = defaultdict(list)
     for row in rows.values():
         item = view.get(tables, row.item)
         if item is None:
             continue
-        if item.item in split and not item.item_group and (item.hidden or item.removed):
-            found[product_of(tables, split[item.item])].append(row)
+        variant = split.get(id_stem(item.item))
+        if variant and not (item.item_group or is_visible(item)):
+            found[product_of(tables, variant)].append(row)
         found[product_of(tables, item)].append(row)
     return found

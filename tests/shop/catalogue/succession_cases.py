@@ -311,15 +311,43 @@ class SuccessionCases:
             assert await self.prices(*blues) == [1000, 1000]
 
     async def test_a_hidden_variant_that_is_split_stays_excluded(self):
-        for way in WAYS[1:]:
-            red, blue = f"{way}-red", f"{way}-blue"
-            await self.add(red, blue, group=way)
-            await self.sale(way, groups=(way,), excluded_items=(red,))
+        for way, stem in product(WAYS[1:], ("", "long" * 12)):
+            cap = way + stem[:4]
+            red, blue = f"{stem}{way}-red", f"{cap}-blue"
+            await self.add(red, blue, group=cap)
+            await self.sale(cap, groups=(cap,), excluded_items=(red,))
             await self.apply("edit", {red: {"hidden": True}})
+            reds = dict.fromkeys((f"{id_stem(red)}~~{s}" for s in "ls"), new(group=cap))
 
-            reds = await self.split(way, "hidden", red, way)
+            await self.apply(way, reds)
 
             assert await self.prices(*reds, blue) == [1000, 1000, 600]
+
+    async def test_a_hidden_item_with_a_long_id_passes_on_its_position(self):
+        for way in WAYS[1:]:
+            cap = "long" * 12 + way
+            await self.add(cap, position=2, hidden=True)
+
+            await self.apply(way, {f"{id_stem(cap)}~~s": new(group=way)})
+
+            assert await self.values(f"{id_stem(cap)}~~s", "position") == (2,)
+
+    async def test_a_later_size_gets_what_names_the_split_variant(self):
+        fates = "hidden", "removed"
+        for way, fate, stem in product(WAYS[1:], fates, ("", "long" * 11)):
+            cap = way + fate + stem[:4]
+            red, blue = (f"{stem}{cap[:11]}-{each}" for each in ("red", "blue"))
+            await self.add(red, blue, f"{cap}-green", group=cap)
+            await self.sale(cap, groups=(cap,), excluded_items=(blue,))
+            await self.code(cap.upper(), items=(red,))
+            reds = await self.split(way, fate, red, cap)
+            await self.split(way, fate, blue, cap)
+            later = [f"{id_stem(each)}~~xl" for each in (red, blue)]
+
+            await self.apply(way, dict.fromkeys(later, new(group=cap)))
+
+            assert await self.prices(*later) == [600, 1000], cap
+            assert await self.named(cap.upper()) == ((), (red, *reds, later[0]))
 
     async def test_a_split_product_can_be_renamed_as_it_gains_a_size(self):
         for way, stem in product(WAYS[1:], ("", "long" * 12)):
@@ -334,8 +362,9 @@ class SuccessionCases:
             assert await self.prices(*sizes, *added) == [600] * 3
 
     async def test_a_full_selection_refuses_the_ids_of_a_split_variant(self):
+        """The variant's own id must stay, or a later size would miss the sale."""
         await self.add("red", "blue", group="Cap")
-        await self.sale("caps", items=("red", *map(str, range(199))))
+        await self.sale("caps", items=("red", *map(str, range(198))))
         sizes = dict.fromkeys(("red~~l", "red~~s"), new(group="Cap"))
 
         for way in WAYS[1:]:

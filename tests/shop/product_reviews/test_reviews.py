@@ -7,6 +7,7 @@ from random import Random
 
 import pytest
 
+from cartnet.shop.catalogue.split_ids import id_stem
 from cartnet.shop.product_reviews import queries
 from cartnet.shop.product_reviews.tables import ProductReviewRow
 from tests.shop.product_reviews.review_shop import ReviewShop
@@ -165,6 +166,21 @@ def test_a_rating_stays_when_an_import_splits_the_item(shop):
 
     assert shop.rating("mug~~l") == (1, 2)
     assert len(shop.read_all("list_product_reviews", item="mug~~l")) == 1
+
+
+def test_a_rating_stays_with_a_split_item_that_has_a_long_id(shop):
+    hat, cap = ("long" * 12 + name for name in ("hat", "cap"))
+    details = {"name": "Hat", "price": 1000, "stock": 5}
+    for item, stars in (hat, 2), (cap, 5):
+        shop.staff("put_item", item=item, **details)
+        shop.review(item, stars)
+        shop.staff("change_item", item=item, hidden=True)
+
+    large = f"{id_stem(hat)}~~l"
+    shop.staff("put_item", item=large, group="Hat", option="L", **details)
+
+    assert shop.rating(large) == (1, 2)
+    assert len(shop.read_all("list_product_reviews", item=large)) == 1
 
 
 @pytest.mark.parametrize("way", ["remove_item", "change_items"])

@@ -143,7 +143,8 @@ class Edit(ABC):
 class ListedEdit(Edit):
     """The changes of a bulk edit or of a small import.
 
-    :ivar rows: The existing items that it changes, removes or splits.
+    :ivar rows: The existing items that it changes or removes.
+    :ivar may_split: Whether it has variants whose ids are made from another item's.
     """
 
     def __init__(
@@ -158,8 +159,8 @@ class ListedEdit(Edit):
             if change.group:
                 self._joining[change.group].append(item)
                 self._split_groups[stem_of_variant(item)][item] = change.group
-        ids = {*self._changes, *self._removed, *self._split_groups} - {""}
-        self.rows = view.get_many(tables, sorted(ids))
+        self.rows = view.get_many(tables, sorted({*self._changes, *self._removed}))
+        self.may_split = any(self._split_groups)
 
     @override
     def change_of(self, item: str) -> StagedItem | None:

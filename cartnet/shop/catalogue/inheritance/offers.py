@@ -129,11 +129,16 @@ def _replace_names(
 ) -> list[Selection]:
     """Like :func:`_add_names`, but drop the groups that are now empty.
 
-    An item's id stays too, unless the selections together would then be too long.
+    An item's id stays too, unless it has passed to a group and the selections together
+    would be too long. Without a group, only that id leads to the item's later variants.
     """
     widened = _add_names(parts, successors)
     is_full = sum(each.entry_count for each in widened) > SELECTION_ENTRIES_MAX
-    dropped = {each for each in successors if is_full or each[0] == "group"}
+    dropped = {
+        old
+        for old, (new, *_) in successors.items()
+        if old[0] == "group" or (is_full and new[0] == "group")
+    }
     kept = [_naming(p, [n for n in _names_in(p) if n not in dropped]) for p in widened]
     before, after = (sum(p.entry_count for p in each) for each in (parts, kept))
     if after > max(before, SELECTION_ENTRIES_MAX):

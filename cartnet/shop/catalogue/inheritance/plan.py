@@ -63,7 +63,11 @@ def plan_edit(
     if not succession.passes_on(tables):
         return Inheritance()
     edit = ListedEdit(tables, changes, removed)
-    return _plan(edit, edit.rows, with_details=with_details)
+    rows = set(edit.rows)
+    if edit.may_split:  # The edit need not list the item that it splits.
+        rows.update(_list_donors(tables, offers.list_named(tables)))
+    ordered = sorted(rows, key=lambda row: row.item)
+    return _plan(edit, ordered, with_details=with_details)
 
 
 def plan_job(tables: Tables, job: ImportJobRow) -> Inheritance | CommandRejected:
@@ -74,8 +78,7 @@ def plan_job(tables: Tables, job: ImportJobRow) -> Inheritance | CommandRejected
     if not succession.passes_on(tables):
         return Inheritance()
     named = sorted(offers.list_named(tables))
-    rows = tables.select(ItemRow, "position IS NOT NULL AND removed = 0")
-    rows += view.get_many(tables, [name for kind, name in named if kind == "item"])
+    rows = _list_donors(tables, named)
     groups = [name for kind, name in named if kind == "group"]
     for some in batched(groups, ITEM_IDS_MAX, strict=False):
         condition, names = among("item_group", some)
@@ -85,15 +88,27 @@ def plan_job(tables: Tables, job: ImportJobRow) -> Inheritance | CommandRejected
     return _plan(JobEdit(tables, job), unique, with_details=False)
 
 
+def _list_donors(tables: Tables, named: Iterable[Product]) -> list[ItemRow]:
+    """Return the items that have a position, or that a sale or a code names by id.
+
+    The latter include removed items, because an import can add to their variants.
+    """
+    placed = tables.select(ItemRow, "position IS NOT NULL AND removed = 0")
+    ids = [row.item for row in placed]
+    ids += sorted(name for kind, name in named if kind == "item")
+    tables.load(ItemRow, ids)
+    return [row for item in ids if (row := view.get(tables, item))]
+
+
 def _plan(
     edit: Edit, rows: Iterable[ItemRow], *, with_details: bool
 ) -> Inheritance | CommandRejected:
     leaving: dict[Product, list[ItemRow]] = defaultdict(list)
     successors: dict[Product, list[Product]] = {}
     for row in rows:
-        if edit.is_leaving(row):
+        if not row.removed and edit.is_leaving(row):
             leaving[product_named_by(row)].append(row)
-        elif not row.hidden:
+        elif succession.is_visible(row):
             continue
         # A split item passes to its variants' ids, unless it gets a successor below.
         if ids := edit.list_replacements(row.item):
