@@ -97,10 +97,11 @@ class BulkDatabase:
         )
         return _fetch_int(self._connection, others) > 0
 
-    def suggests_loss(self) -> bool:
-        """Return whether commits may have been lost since cartnet last ran here."""
+    def outdated_seconds(self) -> int | None:
+        """Return the time since cartnet last ran here, if later data may be missing."""
         (row,) = self._connection.execute(SELECT_STATE.encode()).fetchall()
-        return ServerState(*row).suggests_loss()
+        state = ServerState(*row)
+        return state.idle_seconds if state.suggests_loss() else None
 
     def mark_as_outdated(self) -> None:
         """Make the next cartnet process treat this database as a restored backup."""

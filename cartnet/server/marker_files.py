@@ -34,6 +34,16 @@ def write_durably(path: Path, data: bytes) -> None:
     sync_folder(path.parent)
 
 
+def read_time(path: Path) -> int | None:
+    """Return the time in a marker file, or None if there is no such file."""
+    with suppress(OSError):
+        try:
+            return int(path.read_bytes())
+        except ValueError:  # A power cut or a copy has damaged it.
+            return int(path.stat().st_mtime)
+    return None
+
+
 def read_group_row(databases: Iterable[Path]) -> GroupRow | None:
     """Return the newest description of a group in its replicas' readable files."""
     dbapi, rows = importlib.import_module(choose_library()[0]), []

@@ -21,6 +21,7 @@ from cartnet.server.marker_files import (
     NUMBERS_TO_SKIP,
     RUNNING,
     read_group_row,
+    read_time,
     write_durably,
 )
 from cartnet.shop.books.skipped_numbers import SkipNumbers
@@ -28,8 +29,6 @@ from cartnet.shop.jobs.base import POLL_SECONDS
 from cartnet.supervisor.periodic_check import PeriodicCheck
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
@@ -79,9 +78,9 @@ class RunRecorder(PeriodicCheck):
         """
         with suppress(OSError):  # The replicas report a folder that is not writable.
             for path in self._running, self._pending:
-                if (time := _read_time(path)) is not None and self._is_void(time):
+                if (time := read_time(path)) is not None and self._is_void(time):
                     path.unlink()
-            now, last_run = self._environment.wall(), _read_time(self._running)
+            now, last_run = self._environment.wall(), read_time(self._running)
             is_long = last_run is not None and now - last_run > INTERRUPTION_SECONDS_MAX
             if is_long and not is_compared and not self._pending.exists():
                 self._running.rename(self._pending)
@@ -166,7 +165,7 @@ class SkippingStore:
         """Propose the command, unless it is on its way. Skipping twice is harmless."""
         if self._is_done or (self._proposal is not None and not self._proposal.called):
             return
-        if (last_run := _read_time(self._pending)) is None:
+        if (last_run := read_time(self._pending)) is None:
             self._is_done = True  # Another replica has done it.
             return
         self._proposal = self._store.propose(SkipNumbers(last_run))
@@ -185,13 +184,3 @@ class SkippingStore:
 
 def _encode_time(time: float) -> bytes:
     return b"%012d\n" % time
-
-
-def _read_time(path: Path) -> int | None:
-    """Return the time in a marker file, or None if there is no such file."""
-    with suppress(OSError):
-        try:
-            return int(path.read_bytes())
-        except ValueError:  # A power cut or a copy has damaged it.
-            return int(path.stat().st_mtime)
-    return None

@@ -30,13 +30,15 @@ class SkipNumbers(Command, frozen=True, tag="skip_numbers"):
 
 def skip_numbers(tables: Tables, index: int, now: int, command: SkipNumbers) -> None:
     wall_time = group.to_wall_time(tables, now)
-    seconds = max(0, wall_time - command.last_run)
-    gap = ORDER_NUMBERS_SKIPPED_MIN + seconds * ORDERS_PER_DAY_MAX // (24 * 3600)
+    next_order = skip_order_numbers(tables, wall_time - command.last_run)
+    series.interrupt(tables, wall_time)
+    details = {"last_run": str(command.last_run), "next_order": str(next_order)}
+    owner_notices.queue(tables, now, "numbers_skipped", str(index), details)
+
+
+def skip_order_numbers(tables: Tables, seconds: int) -> int:
+    """Skip the numbers that a shop can use in some time, and return the next one."""
+    gap = ORDER_NUMBERS_SKIPPED_MIN + max(0, seconds) * ORDERS_PER_DAY_MAX // 86_400
     counts = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
     tables.put(replace(counts, numbers=counts.numbers + gap))
-    series.interrupt(tables, wall_time)
-    details = {
-        "last_run": str(command.last_run),
-        "next_order": str(counts.numbers + gap + 1),
-    }
-    owner_notices.queue(tables, now, "numbers_skipped", str(index), details)
+    return counts.numbers + gap + 1

@@ -1,9 +1,9 @@
 """``cartnet copy``: copies a shop from replica files to PostgreSQL, or back.
 
 If the shop is stopped, the copy is complete and continues the shop's series of invoice
-numbers. The source is then marked, so that it skips numbers if it is started again. If
-the shop is running, it goes on issuing numbers from that series, so the copy starts a
-new one.
+numbers. The source is then marked, so that it skips numbers if it is started again,
+and so does a further copy of it. If the shop is running, it goes on issuing numbers
+from that series, so the copy starts a new one.
 """
 
 from __future__ import annotations
@@ -17,8 +17,13 @@ from cartnet.ops.replica_files import find_replica_files
 from cartnet.postgres import bulk
 from cartnet.replication.cluster.address import split
 from cartnet.replication.storage.lock import LockHeldError, shared_lock
-from cartnet.server.marker_files import NUMBERS_TO_SKIP, read_group_row, write_durably
-from cartnet.shop.books.skipped_numbers import SkipNumbers
+from cartnet.server.marker_files import (
+    NUMBERS_TO_SKIP,
+    read_group_row,
+    read_time,
+    write_durably,
+)
+from cartnet.shop.books.skipped_numbers import SkipNumbers, skip_order_numbers
 from cartnet.tools.backup.database import (
     database_destination,
     open_shop,
@@ -120,8 +125,11 @@ def into_database(
         is_running = (
             is_running or _is_any_locked(files.values()) or is_running_elsewhere()
         )
-        # With the marker, an earlier copy may already have continued the series.
-        if is_running or (configuration.data / NUMBERS_TO_SKIP).exists():
+        # With the marker, an earlier copy may already have continued the numbers.
+        last_run = read_time(configuration.data / NUMBERS_TO_SKIP)
+        if last_run is not None:
+            notes.append(_skip_orders(shop, read_clock(url) - last_run))
+        if is_running or last_run is not None:
             notes += interrupt_invoice_series(shop.inventory, read_clock(url))
         return notes
 
@@ -135,6 +143,13 @@ def into_database(
         summary = transfer_shop(topology, read, settle, destination) + check.warning()
     note = _STILL_RUNNING if is_running else _mark_files(configuration, now)
     return f"{summary}\n{note}"
+
+
+def _skip_orders(shop: ShopCopy, seconds: int) -> str:
+    """Skip the order numbers that another copy may have used, and return a warning."""
+    number = skip_order_numbers(shop.inventory.objects, seconds)
+    shop.inventory.objects.flush()
+    return f"Warning: so that no order number is used again, the next one is {number}."
 
 
 def _mark_files(configuration: Configuration, now: int) -> str:
@@ -185,10 +200,12 @@ def into_files(
         with open_shop(url, topology) as database:
             is_running = is_running or database.is_in_use()
             # The database may have been copied or restored since cartnet last ran. No
-            # server has then had the chance to start a new invoice series.
-            if is_running or database.suggests_loss():
-                return interrupt_invoice_series(shop.inventory, now)
-        return []
+            # server has then had the chance to skip numbers.
+            seconds = database.outdated_seconds()
+        notes = [] if seconds is None else [_skip_orders(shop, seconds)]
+        if is_running or seconds is not None:
+            notes += interrupt_invoice_series(shop.inventory, now)
+        return notes
 
     def pictures() -> Iterator[tuple[str, bytes]]:
         with open_shop(url, topology) as database:

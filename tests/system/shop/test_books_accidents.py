@@ -255,6 +255,27 @@ def test_the_source_of_a_copy_repeats_no_number(
     assert len({*invoices, "INV-3"}) == 5
 
 
+def test_second_copy_skips_the_order_numbers_of_the_first(
+    cluster: ProcessCluster, server: Server
+) -> None:
+    first, second = server.database("books_first"), server.database("books_second")
+    with running(cluster) as shop:
+        shop.open_shop()
+        shop.sell()
+
+    for url in first, second:
+        run_tool(cluster, "copy", "--to", url)
+    for folder in "first", "second":
+        run_tool(cluster, "copy", "--from", first, "--data", folder)
+
+    for folder, is_skipped in ("first", False), ("second", True):
+        with moved(cluster, folder) as shop:
+            assert (int(shop.sell()["order_number"]) > 1000) == is_skipped
+    use_engine(cluster, second)
+    with running(cluster) as shop:
+        assert int(shop.sell()["order_number"]) > 1000
+
+
 def test_copy_of_a_running_shop_starts_a_series(
     cluster: ProcessCluster, server: Server
 ) -> None:
