@@ -56,12 +56,7 @@ export class OrderSelection {
       { type: "button", class: "button small", onclick: () => this.#pay() },
       "Mark as paid …",
     );
-    this.print = h(
-      "button",
-      { type: "button", class: "button small", onclick: () => print() },
-      icon("print"),
-      h("span", { class: "long-label" }, "Print packing slips"),
-    );
+    this.print = printButton("Print packing ", "slips", () => print());
     this.errors = h("div", { role: "alert" });
     this.element = h(
       "div",
@@ -233,6 +228,13 @@ export class OrderSelection {
     }
     return updated;
   }
+}
+
+/** Create a button for the bar. A phone has room only for the `end` of its label. */
+export function printButton(start, end, onclick) {
+  const label = [h("span", { class: "long-label" }, start), h("span", { class: "label-end" }, end)];
+  const attributes = { type: "button", class: "button small", onclick };
+  return h("button", attributes, icon("print"), h("span", {}, label));
 }
 
 /** Return a predicate for placed orders that have the given delivery status and may move on. */

@@ -20,7 +20,7 @@ import { exportOrders } from "./order_export.js";
 import { FILTERS } from "./order_labels.js";
 import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
-import { OrderSelection } from "./order_selection.js";
+import { OrderSelection, printButton } from "./order_selection.js";
 import { pickList } from "./pick_list.js";
 import { prepareAddressDialog } from "./shipments.js";
 import { backlogNotice, heldBackNotice } from "./undelivered_mail.js";
@@ -131,11 +131,7 @@ export class Orders {
       h("span", {}, "Upload tracking", h("span", { class: "long-label" }, " numbers")),
     );
     this.mainButton = h("a", { class: "button primary", href: "#new-order" }, "New order");
-    this.pickButton = h(
-      "button",
-      { type: "button", class: "button small", onclick: () => this.#printPickList() },
-      "Print pick list",
-    );
+    this.pickButton = printButton("Print ", "pick list", () => this.#printPickList());
     this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
     const exportButton = button("Export …", () => exportOrders(this.shop, this.filter));
     const consentButton = button("Remove consent …", removeConsentByAddress);
