@@ -769,4 +769,4 @@ def test_the_sixth_confirmation_is_refused(browsers, visit, shop):
         shop.operator.call("resend_confirmation", {"order": order["id"]})
 
     error = submit(resend(visit(order)), "Send email")
-    expect(error).to_contain_text("at most 5 times. If none has arrived, write to")
+    expect(error).to_contain_text("at most 5 times for one order. Write to")

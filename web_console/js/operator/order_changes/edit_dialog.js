@@ -3,7 +3,7 @@
 
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
-import { awaitsPaymentOnDelivery, orderName } from "../orders/order_labels.js";
+import { awaitsLaterPayment, orderName } from "../orders/order_labels.js";
 import { mainSteps } from "../orders/steps/order_steps.js";
 import { icon } from "../widgets/icons.js";
 import { openSwapDialog } from "./swap_dialog.js";
@@ -93,7 +93,7 @@ function listWishes(order, done, context) {
     hint: "Nothing is paid yet, so cancel this order, and change the copy that then opens.",
     start: () => cancel?.run(copy, { ...context, isReplacing: true }),
   };
-  const isUnpaid = order.status === "unpaid" ? !order.clearing : awaitsPaymentOnDelivery(order);
+  const isUnpaid = order.status === "unpaid" ? !order.clearing : awaitsLaterPayment(order);
   return [
     ...(order.refunds?.length ? [{ label: "Swap an item", hint: HAS_REFUNDS }] : swaps),
     add,

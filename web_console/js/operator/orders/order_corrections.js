@@ -8,12 +8,10 @@ import {
   CONTACT_FIELDS,
   GUEST_PREFIX,
   NOTE_CHARACTERS_MAX,
-  RESENDS_MAX,
 } from "../../../generated/constants.js";
-import { ApiError } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
-import { isolateText } from "../../lib/format.js";
 import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
+import { isBilled } from "../../lib/invoice_terms.js";
 import { toast } from "../../lib/toast.js";
 import { getItems } from "../items/item_api.js";
 import { LineTexts } from "../personal_text/line_texts.js";
@@ -24,6 +22,7 @@ import { loadCountries } from "../widgets/place_fields.js";
 import { updateOrder } from "./order_api.js";
 import { nameLinkedOrders } from "./order_copies.js";
 import { isGuest, isPickup, orderName, textWording } from "./order_labels.js";
+import { resendConfirmation } from "./resend_steps.js";
 
 const ADDRESS_LABELS = {
   name: "Name",
@@ -34,26 +33,14 @@ const ADDRESS_LABELS = {
   city: "City",
 };
 
-/** The explanations of why a confirmation is not sent again, by reason or error code. */
-const RESEND_REFUSALS = {
-  cancelled: "This order is cancelled, so there is nothing to confirm.",
-  erased: "The customer's data has been erased, so the order has no email address.",
-  no_email: "This order has no email address. Add one with “Correct details”.",
-  mail_off:
-    "The shop cannot send this email, because its mail server or its web address is not set up. " +
-    "See Settings → Email.",
-  too_large:
-    `A confirmation can be sent again at most ${RESENDS_MAX} times. If none has arrived, ` +
-    "write to the customer yourself.",
-};
-
 /** Return the steps for the card "Customer", in the form that order_steps.js describes. */
 export function customerSteps(order) {
   if (order.user === GUEST_PREFIX) return [];
   const steps = [
     step("correct", "Correct details …", (done, { shop }) => correct(order, shop, done)),
   ];
-  if (order.contact?.email && order.status !== "cancelled")
+  // With a due date, the same call sends a reminder, which is among the main steps.
+  if (order.contact?.email && order.status !== "cancelled" && !isBilled(order))
     steps.push(step("resend", "Resend confirmation …", (done) => resendConfirmation(order, done)));
   return steps;
 }
@@ -91,29 +78,6 @@ export function noteSteps(order) {
 
 function step(name, label, run) {
   return { name, label, className: "", run };
-}
-
-function resendConfirmation(order, done) {
-  const email = isolateText(order.contact.email);
-  const mail = order.status === "unpaid" ? "request to pay" : "confirmation";
-  const explain = (error) => {
-    const reason = error.code === "too_large" ? error.code : error.details?.reason;
-    throw RESEND_REFUSALS[reason] ? new ApiError(error.code, RESEND_REFUSALS[reason]) : error;
-  };
-  openFormDialog({
-    title: `Resend the confirmation of order ${orderName(order)}?`,
-    description: h(
-      "span",
-      { class: "wrap-anywhere" },
-      `The ${mail} goes to ${email}. If that address is wrong, use “Correct details” first.`,
-    ),
-    confirmLabel: "Send email",
-    send: (_, options) => updateOrder(order, "confirmation", {}, options).catch(explain),
-    done: (updated) => {
-      toast(`The ${mail} is on its way.`);
-      done(updated);
-    },
-  });
 }
 
 function addNote(order, done) {

@@ -36,7 +36,7 @@ import { orderDataButtons } from "./order_data.js";
 import { documentList } from "./order_documents.js";
 import { historyList } from "./order_history.js";
 import {
-  awaitsPaymentOnDelivery,
+  awaitsLaterPayment,
   buyerUrl,
   customerUrl,
   displayName,
@@ -50,7 +50,7 @@ import {
   refundLabel,
   statusBadges,
 } from "./order_labels.js";
-import { describeWaiting, paymentNotices } from "./order_payment_notices.js";
+import { describeInvoiceTerm, describeWaiting, paymentNotices } from "./order_payment_notices.js";
 import { extraAmountOf, Refundable } from "./refund_amounts.js";
 import { holdWarning } from "./shipping_dialog.js";
 import { holdsOf, problemHolds } from "./shipping_holds.js";
@@ -565,7 +565,7 @@ export class OrderDetail {
         ? `Unpaid. Stock is reserved until ${this.shop.formatDeadline(payBy)}.`
         : order.total === 0
           ? "Nothing to pay."
-          : "No payment recorded.";
+          : (describeInvoiceTerm(order, this.shop) ?? "No payment recorded.");
     return card(
       "payment",
       "Payment",
@@ -576,7 +576,7 @@ export class OrderDetail {
         h("p", {}, text),
         payment?.test &&
           h("p", { class: "field-error" }, "This was a test payment, so no money has arrived."),
-        awaitsPaymentOnDelivery(order) &&
+        awaitsLaterPayment(order) &&
           order.delivery !== "shipped" &&
           h(
             "p",

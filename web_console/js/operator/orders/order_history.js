@@ -3,6 +3,7 @@
 
 import { h } from "../../lib/dom.js";
 import { formatIsoDate, formatMoney, isolateText } from "../../lib/format.js";
+import { remindersOf } from "../../lib/invoice_terms.js";
 import {
   awaitedLine,
   changeLabels,
@@ -38,10 +39,12 @@ export function historyList(order, owner, shop, original) {
   const edits = deliveries.filter(
     ({ what }, index) => what === "shipped" && deliveries[index - 1]?.what === "shipped",
   );
+  const reminders = remindersOf(order);
   const labelOf = (/** @type {Api.Change} */ change) => {
     const { what, refund: id, another_parcel: isAnotherParcel } = change;
     if (isAnotherParcel && furtherShipments.includes(change)) return "Another parcel shipped";
     if (edits.includes(change)) return "Tracking edited";
+    if (reminders.includes(change)) return "Reminder sent";
     if (change.source_removed) return "Source removed";
     if (change.followed) return FOLLOWED_LABELS[what] ?? labels[what] ?? what;
     if (what === "corrected" && change.by === user) return "Email address changed in the account";

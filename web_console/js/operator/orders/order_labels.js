@@ -2,6 +2,7 @@
 
 import { ALIAS_PREFIX, GUEST_PREFIX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
+import { isOverdue, isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { isOwnMethod } from "../../lib/own_method.js";
 import { distinctHolds, holdsOf, partnersOf, textsOf } from "./shipping_holds.js";
 
@@ -106,11 +107,16 @@ export function owesRefund(/** @type {Api.Order} */ { payment, refunds = [] }) {
   return payment?.refund === "due" || refunds.some(({ status }) => status === "due");
 }
 
-/** Return whether an order is placed, but is to be paid on delivery and has not been yet. */
-export function awaitsPaymentOnDelivery(
+/** Return whether an order is placed, but has yet to be paid on delivery or on invoice. */
+export function awaitsLaterPayment(
   /** @type {Api.Order} */ { status, payment, payment_method: method },
 ) {
   return status === "placed" && Boolean(method) && !payment;
+}
+
+/** Return whether whoever hands an order over has to collect its payment. */
+export function awaitsPaymentOnDelivery(/** @type {Api.Order} */ order) {
+  return awaitsLaterPayment(order) && order.payment_method?.id === "on_delivery";
 }
 
 /** Return the copies that were given for an order's returned units, including cancelled ones. */
@@ -128,6 +134,7 @@ export function describeChange(before, after) {
     return `must not be refunded, because its payment now pays for order ${move(after).note}`;
   const [state] = stageLabel(after);
   if (state !== stageLabel(before)[0]) return `is now “${state}”`;
+  if (isOwedOnInvoice(before) && after.payment) return "is now paid";
   if (after.refunds?.length > (before.refunds?.length ?? 0)) return "has a new refund";
   if (exchangesOf(after).length > exchangesOf(before).length) return "has a new exchange";
   if (after.exchange_problem && !before.exchange_problem) return "is now an unsettled exchange";
@@ -149,7 +156,7 @@ function badge(label, tone = "") {
 /** Create the badge that says whether an order is paid, unless its `statusBadges` say so. */
 export function paymentBadge(order) {
   const { status, payment, total } = order;
-  if (status === "unpaid" || awaitsPaymentOnDelivery(order)) return null;
+  if (status === "unpaid" || awaitsLaterPayment(order)) return null;
   if (payment?.test || isDisputed(order)) return null;
   if (total === 0) return badge("Nothing to pay");
   if (!payment) return badge("No payment recorded");
@@ -170,6 +177,7 @@ export function statusBadges(order) {
     order.test ? badge("Test order") : null,
     order.payment?.test ? badge("Test payment", isOpen ? "warn" : "") : null,
     awaitsPaymentOnDelivery(order) ? badge("Pays on delivery", isShipped ? "warn" : "") : null,
+    invoiceBadge(order),
     disputeBadge(order),
     refundBadge(order),
     order.exchange_problem ? badge("Unsettled exchange", "bad") : null,
@@ -181,6 +189,11 @@ export function statusBadges(order) {
 /** Return the holds that nothing else about an order shows, so that they need a badge. */
 export function otherHolds(order) {
   return distinctHolds(order).filter((hold) => !textsOf(hold).hasOwnBadge);
+}
+
+function invoiceBadge(order) {
+  if (isOverdue(order)) return badge("Overdue", "bad");
+  return isOwedOnInvoice(order) ? badge("On invoice") : null;
 }
 
 function disputeBadge(order) {

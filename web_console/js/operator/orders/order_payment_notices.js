@@ -1,7 +1,8 @@
 // The notices on an order's page about holds, disputes, and payments and refunds that take days.
 
 import { h, icon } from "../../lib/dom.js";
-import { formatIsoDate, formatMoney } from "../../lib/format.js";
+import { formatIsoDate, formatMoney, plural } from "../../lib/format.js";
+import { isOverdue, isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { isOwnMethod } from "../../lib/own_method.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { doubtfulMatchNumber, mayNotBeOwed } from "./order_labels.js";
@@ -33,6 +34,15 @@ export function describeWaiting({ status, clearing, pay_by: payBy, lines, change
       `At the last announcement, it was expected to ship on ${formatIsoDate(announced.ships_on)}.`,
   ];
   return sentences.filter(Boolean).join(" ");
+}
+
+/** Say when an order is due, or return null unless it is owed on invoice. */
+export function describeInvoiceTerm(order, shop) {
+  if (!isOwedOnInvoice(order)) return null;
+  if (!order.due_at)
+    return `On invoice, due ${plural(order.invoice_days, "day")} after you ship or invoice it.`;
+  const due = isOverdue(order) ? "Payment was due" : "Payment is due";
+  return `On invoice. ${due} on ${shop.formatDate(order.due_at)}.`;
 }
 
 /** Create a notice about something that needs no action by staff. */

@@ -29,13 +29,13 @@ async function isReviewOpen() {
   return (await api("GET", "/restore-review?with_orders=false")).review !== null;
 }
 
-/** Create the warning against connecting an app. It is hidden unless a review is open. */
-export function openReviewWarning() {
-  const notice = warningNotice(
-    "Finish the review of the restore first",
-    "The app is not kept from shipping orders that may have been shipped, cancelled or refunded " +
-      "already.",
-  );
+const APP_RISK =
+  "The app is not kept from shipping orders that may have been shipped, cancelled or refunded " +
+  "already.";
+
+/** Create a warning about a risk, by default of connecting an app. It shows only during a review. */
+export function openReviewWarning(risk = APP_RISK) {
+  const notice = warningNotice("Finish the review of the restore first", risk);
   notice.hidden = true;
   attempt(async () => {
     notice.hidden = !(await isReviewOpen());

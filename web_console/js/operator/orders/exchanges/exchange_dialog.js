@@ -19,7 +19,7 @@ import { areValid, integerField, SelectField } from "../../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../../widgets/form_dialog.js";
 import { canEmailCustomers } from "../../widgets/shop.js";
 import { areAllOwed, listUnits } from "../order_copies.js";
-import { awaitsPaymentOnDelivery, orderName } from "../order_labels.js";
+import { awaitsLaterPayment, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
 import { RestockField } from "../restock_field.js";
 import {
@@ -139,7 +139,7 @@ export function openExchangeDialog(order, context) {
   openFormDialog({
     title: `Exchange items of order ${orderName(order)}`,
     description:
-      awaitsPaymentOnDelivery(order) &&
+      awaitsLaterPayment(order) &&
       "No payment is recorded yet, so you can only exchange items for others of the same price.",
     content: [
       group("The customer returns", returned.element),
@@ -163,7 +163,7 @@ export function openExchangeDialog(order, context) {
     done: (/** @type {Quote} */ quote) => {
       const notice = summarise(order, quote, returned, wanted);
       if (quote.is_even) confirmEven(order, quote, wanted.products, notice, context);
-      else if (awaitsPaymentOnDelivery(order)) explainUnpaid(notice);
+      else if (awaitsLaterPayment(order)) explainUnpaid(notice);
       else explainUneven(order, returned.units, wanted.units, notice, context);
       // A double click on “Continue” must not also press the button that takes its place.
       notice.closest("dialog").lastChild.onclick = (/** @type {MouseEvent} */ { detail }) =>

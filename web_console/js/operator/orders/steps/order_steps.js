@@ -2,9 +2,10 @@
 // Chooses the steps that staff can take on an order, such as packing, shipping and refunding it.
 
 import { REFUND_KEY_SECONDS } from "../../../../generated/constants.js";
+import { isBilled, isOverdue } from "../../../lib/invoice_terms.js";
 import { needsRefund, relatedOrderName } from "../order_copies.js";
 import {
-  awaitsPaymentOnDelivery,
+  awaitsLaterPayment,
   doubtfulMatchNumber,
   hadServerError,
   isDisputed,
@@ -14,6 +15,7 @@ import {
   mayNotBeOwed,
   owesRefund,
 } from "../order_labels.js";
+import { REMIND } from "../resend_steps.js";
 import { mayShip, problemHolds } from "../shipping_holds.js";
 import { COLLECTED, PACK, PRINT, READY, SHIP, TRACKING, UNPACK } from "./delivery_steps.js";
 import { arrivalSteps, releaseStep } from "./hold_steps.js";
@@ -101,7 +103,8 @@ function awaitedSteps(/** @type {Api.Order} */ order) {
   if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
   if (mayShip(order) && delivery === "open") steps.push(pack, handOver);
   if (mayShip(order) && delivery === "packed") steps.push(handOver);
-  if (isShipped(order) && awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
+  if ((isShipped(order) && awaitsLaterPayment(order)) || isOverdue(order))
+    steps.push(CONFIRM_PAYMENT);
   return steps;
 }
 
@@ -109,6 +112,7 @@ function awaitedSteps(/** @type {Api.Order} */ order) {
 function isLikelyStep(/** @type {Api.Order} */ order, /** @type {Step} */ { name }) {
   if (name === "print") return mayShip(order) && !isShipped(order);
   if (name === "exchange") return true;
+  if (name === "remind") return isOverdue(order);
   if (name === "refund") return isShipped(order) && !owesRefund(order);
   const apps = (order.held_by ?? []).filter((holder) => !isPreorderHold(holder));
   return apps.length === 1 && name === `release-${apps[0]}`;
@@ -117,13 +121,14 @@ function isLikelyStep(/** @type {Api.Order} */ order, /** @type {Step} */ { name
 /** Return the definitions of the steps that are possible, but that the order does not wait for. */
 function otherSteps(/** @type {Api.Order} */ order) {
   const { status, delivery, payment } = order;
-  const isPayable = Boolean(order.total) || awaitsPaymentOnDelivery(order);
+  const isPayable = Boolean(order.total) || awaitsLaterPayment(order);
   return [
     ...(order.held_by ?? []).map((holder) => releaseStep(order, holder)),
     mayShip(order) && delivery === "packed" && UNPACK,
     isShipped(order) && !isPickup(order) && TRACKING,
     PRINT,
     !payment && !order.clearing && isPayable && CONFIRM_PAYMENT,
+    isBilled(order) && Boolean(order.contact?.email) && REMIND,
     order.changes?.some(({ what }) => what === "refund_moved") && ANOTHER_PAYMENT,
     status === "unpaid" && EXTEND,
     isRefundable(order) && REFUND,

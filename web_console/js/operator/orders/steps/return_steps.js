@@ -11,7 +11,7 @@ import { attempt } from "../../widgets/requests.js";
 import { openExchangeDialog } from "../exchanges/exchange_dialog.js";
 import { getOrder, updateOrder } from "../order_api.js";
 import { exchangeNotices, exchangeProblems, isInExchange, needsRefund } from "../order_copies.js";
-import { awaitsPaymentOnDelivery, orderName } from "../order_labels.js";
+import { awaitsLaterPayment, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
 import { openRefundDialog, refundRoute } from "../refund_dialog.js";
 import { RestockField } from "../restock_field.js";
@@ -35,7 +35,7 @@ export function hasUnrefundedUnits(/** @type {Api.Order} */ order) {
 }
 
 export function isRefundable(/** @type {Api.Order} */ order) {
-  if (order.status !== "placed" || awaitsPaymentOnDelivery(order) || order.refunding) return false;
+  if (order.status !== "placed" || awaitsLaterPayment(order) || order.refunding) return false;
   return new Refundable(order).amount > 0 || hasUnrefundedUnits(order);
 }
 
@@ -91,7 +91,7 @@ export async function settleExchange(
     refundUnits(order, withSettlementOffer(order, reload, options), { ...options, units });
   } else {
     const view = () => location.assign(`#orders/${encodeURIComponent(order.id)}`);
-    const cause = awaitsPaymentOnDelivery(order)
+    const cause = awaitsLaterPayment(order)
       ? "has no payment to refund yet"
       : "needs a refund by someone with the Payments permission";
     toast(`Order ${orderName(order)} ${cause}.`, ["View order", view]);
