@@ -46,7 +46,7 @@ VARY_OR_NULL: Final = frozenset(
 """Fields that differ from run to run, and that may also be null for a while."""
 
 NEW_NAMES: Final = {
-    "rights": ["settings"],
+    "rights": ["settings", "packing"],
     "fields": [
         *("extra_categories", "preorder_date", "text_field", "variant_position"),
         *("shipping_class", "lead_days"),

@@ -132,6 +132,8 @@ INTENDED: Final[Sequence[Difference]] = [
         Difference(request, "*.orders.*.shipping_holds", "*", "(missing)")
         for request in ('*"call": "export_*', "curl -X POST /api/v1/*/export *")
     ),
+    # The operator's rights end with the new one.
+    Difference(request="*", at="*rights", released="*]", today="*, 'packing']"),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
 

@@ -47,7 +47,7 @@ class ComparisonTests(SynchronousTestCase):
     def test_lists_of_names(self) -> None:
         """An old archive's list may gain only the known new names of its own field."""
         self.assertTrue(
-            has_only_new_names("rights", ["orders"], ["orders", "settings"])
+            has_only_new_names("rights", ["orders"], ["orders", "settings", "packing"])
         )
         for other in (["orders", "cluster"], ["cluster", "settings"], []):
             self.assertFalse(has_only_new_names("rights", ["orders"], other))

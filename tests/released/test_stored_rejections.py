@@ -40,6 +40,7 @@ NEWER_CALLS = {
     "orders/fulfilment.py": 5,
     "orders/invoicing.py": 4,
     "orders/next_number.py": 1,
+    "orders/packing.py": 2,
     "pages/rules.py": 2,
     "pricing/declines.py": 1,
     "product_reviews/rules.py": 2,

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from cartnet.shop.accounts.tables import AccountRow, ApiTokenRow, StaffMemberRow
 from cartnet.shop.machines import owner_notices, revocations
-from cartnet.shop.sessions.users import OPERATOR
+from cartnet.shop.sessions.users import OPERATOR, with_implied_rights
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -36,7 +36,8 @@ def watch_staff(tables: Tables, index: int, now: int, user: str) -> Iterator[Non
     yield
     if old != (new := tables.get(StaffMemberRow, user)):
         owner_notices.queue(tables, now, "staff", str(index), _details(user, old, new))
-        if old and set(old.rights.split()) - set(new.rights.split() if new else ()):
+        kept = with_implied_rights(new.rights.split() if new else ())
+        if old and set(old.rights.split()) - kept:
             revocations.record(tables, "staff", user, old.created_at, now)
 
 

@@ -19,7 +19,13 @@ from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.identity import GET_ACCOUNT, AccountArgs
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.throttle import AddressLoginLimit, RateLimit
-from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, AccountIdentity, is_guest
+from cartnet.shop.sessions.users import (
+    FORBIDDEN,
+    OPERATOR,
+    AccountIdentity,
+    is_guest,
+    with_implied_rights,
+)
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -282,7 +288,7 @@ class AccountRoutes:
             # These calls would let the staff member take the account over. Refuse them
             # if the account has any right that the staff member lacks.
             rights = await self._rights.rights_of(found, context.deadline)
-            if not set(rights) <= set(staff.rights):
+            if not set(rights) <= with_implied_rights(staff.rights):
                 FORBIDDEN.raise_()
             if call is calls.DELETE_ACCOUNT:
                 _require_no_rights(rights)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Final, Literal
 import msgspec
 from msgspec import Meta
 
+from cartnet.base import versions
 from cartnet.base.limits import (
     CATALOGUE_ITEMS_MAX,
     CATEGORY_CHARACTERS_MAX,
@@ -31,8 +32,9 @@ from cartnet.base.limits import (
     STOCK_MAX,
     USERNAME_CHARACTERS_MAX,
 )
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.admin_commands import REPLICA_CONTROLS
-from cartnet.shop.sessions.users import RIGHTS, Right
+from cartnet.shop.sessions.users import RIGHTS
 
 ORDER_ID_CHARACTERS_MAX: Final = 128
 """The longest order id in a request. A longer one is a ``bad_request``."""
@@ -365,8 +367,12 @@ TokenName = Annotated[
         " other than 'operator'",
     ),
 ]
+_Right = (
+    Literal["orders", "catalogue", "customers", "payments", "cluster", "settings"]
+    | Annotated[Literal["packing"], Since(versions.V15)]
+)
 Rights = Annotated[
-    tuple[Right, ...],
+    tuple[_Right, ...],
     Meta(
         min_length=1,
         max_length=len(RIGHTS),
@@ -374,7 +380,7 @@ Rights = Annotated[
     ),
 ]
 RightsOrEmpty = Annotated[
-    tuple[Right, ...],
+    tuple[_Right, ...],
     Meta(
         max_length=len(RIGHTS),
         description=f"a list of any of {', '.join(RIGHTS)}",

@@ -138,6 +138,7 @@ class Router:
         self._routed: dict[str, tuple[AnyCall, Handler]] = {}
         for name, call in ROUTED.items():
             route = gate.wrap(call, routes.find(call), routes.is_staff)
+            route = routes.admit_packers(call, route)
             if call in SHARD_STEPS:
                 needs_session = call.access != "anyone"
                 shards = forwarder.shards

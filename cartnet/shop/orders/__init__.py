@@ -16,6 +16,7 @@ Read in this order::
     exchanges.py          finds the exchanges whose two orders no longer agree
     holds/                derives the reasons not to ship an order
     fulfilment.py         payment, shipping, cancellation and refund
+    packing.py            limits the orders and the changes of the right `packing`
     app_holds.py          lets apps and other programs hold an order, and release it
     deadlines.py          reads and moves an unpaid order's deadline
     due_dates.py          starts the payment term of an order on invoice

@@ -13,7 +13,7 @@ from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Needs, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -80,6 +80,7 @@ _ShippingOptionId = Annotated[
         description=f'1 to 32 characters of A-Z a-z 0-9 _ -, or "{HANDED_OVER}"',
     ),
 ]
+_AsPacker = Annotated[Trusted[Flag], Needs(versions.V15, "the right packing")]
 
 OrderNumbers = Annotated[tuple[Total, ...], at_most(100, "order numbers")]
 
@@ -157,6 +158,7 @@ class FindOrders(Arguments, frozen=True):
     exchange_problem: Flag = False
     owed_on_invoice: Annotated[Flag, Since(versions.V15)] = False
     overdue: Annotated[Flag, Since(versions.V15)] = False
+    as_packer: _AsPacker | None = None
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
@@ -250,6 +252,7 @@ class ShipOrderArgs(Arguments, frozen=True):
     tracking: SingleLine | None = None
     complete: Flag = True
     by: Trusted[SingleLine] | None = None
+    as_packer: _AsPacker | None = None
 
 
 class HoldOrderArgs(Arguments, frozen=True):
@@ -308,6 +311,7 @@ class MarkOrderArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
     internal_note: Note | None = None
     another_parcel: Flag | None = None
+    as_packer: _AsPacker | None = None
 
     def __post_init__(self) -> None:
         if self.another_parcel and not (self.delivery == "shipped" and self.tracking):
@@ -437,7 +441,7 @@ GET_ORDER: Final = Call(
     GetOrderArgs,
     "user",
     "Get an order by its `id`. To look up an order by its number, use `numbers` in"
-    " `find_orders`",
+    " `find_orders`. The right `packing` reads the orders that it can find",
     PlacedOrder,
     http="GET /orders/{id=order}",
     errors=("not_found",),
@@ -491,7 +495,9 @@ FIND_ORDERS: Final = Call(
     FindOrders,
     "staff",
     "List or search all customers' orders, newest first. In a large shop, search with"
-    " `exact` or `buyer`, because other text searches read all orders",
+    " `exact` or `buyer`, because other text searches read all orders. The right"
+    " `packing` finds only the orders to pack, on hold or shipped within a week,"
+    " without their payments and staff notes",
     FoundOrders,
     http="GET /orders/search",
     errors=("not_found",),
@@ -505,7 +511,9 @@ MARK_ORDER: Final = Call(
     MarkOrderArgs,
     "staff",
     "Set an order's delivery status. Any status but `open` fails with `conflict` while"
-    " the order has a hold of the level `blocked` or, for an API token, `manual`",
+    " the order has a hold of the level `blocked` or, for an API token, `manual`. The"
+    " right `packing` allows it too, but passes no hold above a warning, adds no note,"
+    " undoes no shipment and records no return",
     PlacedOrder,
     http="POST /orders/{id=order}/mark",
     errors=("not_found", "conflict"),
@@ -520,7 +528,8 @@ SHIP_ORDER: Final = Call(
     "staff",
     "Mark an order as shipped, and add a tracking number. It is safe to repeat"
     " without an idempotency key. The call fails with `conflict` if the order's"
-    " `shipping_holds` have anything but warnings and the caller's own hold",
+    " `shipping_holds` have anything but warnings and the caller's own hold. The right"
+    " `packing` allows it too",
     PlacedOrder,
     http="POST /orders/{id=order}/ship",
     errors=("not_found", "conflict", "too_large"),

@@ -48,6 +48,7 @@ class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
     by: str | None = None
     internal_note: str | None = None
     another_parcel: bool | None = None
+    as_packer: Annotated[bool | None, Since(versions.V15)] = None
 
     @override
     def key_arguments(self) -> list[Any]:
@@ -66,6 +67,7 @@ class ShipOrder(KeyedCommand, frozen=True, tag="ship_order"):
     tracking: str | None = None
     complete: bool = True
     by: str | None = None
+    as_packer: Annotated[bool | None, Since(versions.V15)] = None
 
 
 class HoldOrder(KeyedCommand, frozen=True, tag="hold_order"):

@@ -40,7 +40,7 @@ from cartnet.shop.orders.search.interrupted import InterruptedSearches
 from cartnet.shop.orders.search.page_search import PageSearch
 from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.steps.tables import awaits_email
-from cartnet.shop.orders.views import for_customer, for_download, for_staff
+from cartnet.shop.orders.views import for_customer, for_download, for_packing, for_staff
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import MovePayment
 from cartnet.shop.refunds.history import MOVED
@@ -80,7 +80,7 @@ class OrderHandlers:
         dispatcher.serve(refund_calls.REFUND_ORDER, self._refund_order)
         dispatcher.serve(refund_calls.MOVE_PAYMENT, self._change_order)
         dispatcher.serve(calls.MARK_ORDER, self._mark_order)
-        dispatcher.serve(calls.SHIP_ORDER, self._change_order)
+        dispatcher.serve(calls.SHIP_ORDER, self._change_delivery)
         dispatcher.serve(calls.HOLD_ORDER, self._change_order)
         dispatcher.serve(calls.RELEASE_ORDER, self._change_order)
         dispatcher.serve(calls.ANNOTATE_ORDER, self._change_order)
@@ -158,10 +158,16 @@ class OrderHandlers:
         order = await self._propose_and_restock(context)
         return as_placed(for_staff(order) if context.args.by else for_customer(order))
 
+    async def _change_delivery(
+        self, context: RequestContext[calls.MarkOrderArgs | calls.ShipOrderArgs]
+    ) -> PlacedOrder:
+        order = await self._change_order(context)
+        return as_placed(for_packing(order)) if context.args.as_packer else order
+
     async def _mark_order(
         self, context: RequestContext[calls.MarkOrderArgs]
     ) -> PlacedOrder:
-        order = await self._change_order(context)
+        order = await self._change_delivery(context)
         if context.args.tracking is not None:
             await self._steps.finish(context, order.id)
         return order
@@ -274,7 +280,8 @@ class OrderHandlers:
         now = dispatcher.environment.clock.seconds()
         with self._searches.resume(order_filter, new, now) as search:
             page = await search.run(partial(dispatcher.read_linearizable, context))
-        return calls.FoundOrders(tuple(map(for_staff, page.orders)), page.next)
+        view = for_packing if order_filter.as_packer else for_staff
+        return calls.FoundOrders(tuple(map(view, page.orders)), page.next)
 
     async def _list_events(
         self, context: RequestContext[calls.ListEventsArgs]

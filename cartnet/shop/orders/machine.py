@@ -18,6 +18,7 @@ from cartnet.shop.orders import (
     feed_offsets,
     fulfilment,
     invoicing,
+    packing,
 )
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import (
@@ -122,6 +123,10 @@ def _apply_staff_command_once(
     """
     if command.by is None:
         return fulfilment.UNKNOWN
+    # This comes before the key, because a stored outcome returns the order too.
+    is_packer = isinstance(command, MarkOrder | ShipOrder) and command.as_packer
+    if is_packer and not packing.is_changeable(tables, now, order):
+        return fulfilment.UNKNOWN
 
     def change() -> CommandRejected | None:
         if rejection := fulfilment.check_not_busy(tables, order):
@@ -131,6 +136,10 @@ def _apply_staff_command_once(
         if order.placed_at is None:
             return fulfilment.PENDING
         match command:
+            case MarkOrder() | ShipOrder() if is_packer and (
+                rejection := packing.check_step(tables, order, command)
+            ):
+                return rejection
             case MarkOrder():
                 return _mark(tables, index, now, order, command)
             case ShipOrder():

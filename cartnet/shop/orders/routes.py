@@ -16,6 +16,7 @@ from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.orders import calls, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
+from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.merged_pages import Page, merge_pages
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.refunds import calls as refund_calls
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.rpc.arguments import Arguments
     from cartnet.shop.api.request_context import RequestContext, Response
     from cartnet.shop.orders.shard_ids import ShardIds
     from cartnet.shop.routing.routes import Routes
@@ -40,6 +42,13 @@ class _AboutOrder(Protocol):
 
 
 _PAGE: Final = msgspec.json.Decoder(Page)
+
+_PACKER_ARGUMENTS: Final = {
+    *("status", "delivery", "on_hold", "numbers", "shipping_method", "text", "exact"),
+    *("since", "until", "limit", "before", "partial"),
+    *("order", "tracking", "another_parcel", "complete"),
+}
+"""The arguments that a packer may give. Any other is forbidden, so a new one is too."""
 
 
 class OrderRoutes:
@@ -69,6 +78,10 @@ class OrderRoutes:
         routes.add(calls.FIND_ORDERS, self._find)
         routes.add(calls.WATCH_ORDERS, self._watch)
         routes.add(calls.LIST_ORDER_EVENTS, self._list_events)
+        routes.add_for_packers(calls.FIND_ORDERS, self._find_for_packer)
+        routes.add_for_packers(calls.GET_ORDER, self._get_for_packer)
+        routes.add_for_packers(calls.MARK_ORDER, self._forward_for_packer)
+        routes.add_for_packers(calls.SHIP_ORDER, self._forward_for_packer)
 
     async def _get(self, context: RequestContext[calls.GetOrderArgs]) -> msgspec.Raw:
         if self._rights.is_inventory_session(context.request.session):
@@ -149,10 +162,40 @@ class OrderRoutes:
         found = await send_raw(shard.call, call, resend=True, deadline=context.deadline)
         return shard, found
 
+    # --- Packers ---------------------------------------------------------------------
+
+    async def _find_for_packer(
+        self, context: RequestContext[calls.FindOrders], _: str
+    ) -> msgspec.Raw:
+        return await self._search(_as_packer(context))
+
+    async def _get_for_packer(
+        self, context: RequestContext[calls.GetOrderArgs], _: str
+    ) -> Order:
+        """Look an order up by a search, which alone decides what a packer may read."""
+        order, deadline = context.args.order, context.deadline
+        shard = await self._ids.of_order(order, deadline)
+        search = calls.FIND_ORDERS(text=order, exact=True, as_packer=True)
+        page = await send(shard.call, search, resend=True, deadline=deadline)
+        found = [each for each in page.orders if each.id == order]
+        return found[0] if found else UNKNOWN.raise_()
+
+    async def _forward_for_packer(
+        self,
+        context: RequestContext[calls.MarkOrderArgs | calls.ShipOrderArgs],
+        packer: str,
+    ) -> msgspec.Raw:
+        limited = _as_packer(context)
+        shard = await self._ids.of_order(context.args.order, context.deadline)
+        return await self._forwarder.forward_as_staff(limited, shard, packer)
+
     # --- Calls that span all shards --------------------------------------------------
 
     async def _find(self, context: RequestContext[calls.FindOrders]) -> msgspec.Raw:
         await self._require_right(context)
+        return await self._search(context)
+
+    async def _search(self, context: RequestContext[calls.FindOrders]) -> msgspec.Raw:
         filters = msgspec.to_builtins(context.args)
         if "user" in filters:
             filters["user"] = _canonical_or_unchanged(filters["user"])
@@ -226,6 +269,15 @@ class OrderRoutes:
         args = context.args
         events = await self._feed.read(args.after, args.limit, context.deadline)
         return _encode({"events": events})
+
+
+def _as_packer[A: Arguments](context: RequestContext[A]) -> RequestContext[A]:
+    """Check a packer's arguments, and add the one that makes a shard limit the call."""
+    if others := msgspec.to_builtins(context.args).keys() - _PACKER_ARGUMENTS:
+        raise ApiError(
+            "forbidden", f"The argument {min(others)} needs the permission Orders."
+        )
+    return replace(context, args=replace(context.args, as_packer=True))
 
 
 def _encode(response: dict[str, object]) -> msgspec.Raw:

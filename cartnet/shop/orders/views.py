@@ -6,17 +6,27 @@ orders.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
-from cartnet.shop.orders.results import HELD, NOTED, RELEASED, StaffEntry
+from cartnet.base.contact import Contact
+from cartnet.shop.orders.results import (
+    HELD,
+    NOTED,
+    RELEASED,
+    Change,
+    ListedAddition,
+    Order,
+    ShownLine,
+    StaffEntry,
+)
+from cartnet.shop.pricing.results import ShippingOption
 from cartnet.shop.refunds.disputes import remove_disputes
+from cartnet.shop.refunds.results import Refund, RefundedLine
 from cartnet.shop.refunds.rules import STRIPE
 from cartnet.shop.sessions.users import GUEST_PREFIX, OPERATOR
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.entries import PaymentMethod
 
 STAFF: Final = "staff"
 """The word that customers see in place of a staff member's or an API token's name."""
@@ -112,3 +122,67 @@ def for_payments(order: Order) -> Order:
         tracking_numbers=(),
         changes=tuple(changes),
     )
+
+
+def for_packing(order: Order) -> Order:
+    """Return the parts of an order that are needed to pack it, and to label its parcel.
+
+    The order is built anew, so that a new field stays hidden until it is listed here.
+    The only amounts are the one to collect on delivery and, until the order is shipped,
+    the value of its goods, which a customs form needs.
+    """
+    due, has_prices = order.due_on_delivery(), order.delivery != "shipped"
+    contact, method = order.contact, order.shipping_method
+    return Order(
+        order.id,
+        order.status,
+        tuple([_to_packed_line(line, has_prices) for line in order.lines]),
+        total=due or None,
+        payment_method=PaymentMethod("on_delivery") if due else None,
+        placed_at=order.placed_at,
+        number=order.number,
+        test=order.test,
+        currency=order.currency,
+        decimals=order.decimals,
+        contact=contact
+        and Contact(
+            contact.name, contact.email, contact.address, contact.phone, contact.note
+        ),
+        address=order.address,
+        shipping_method=method
+        and ShippingOption(method.id, method.name, 0, method.pickup),
+        delivery=order.delivery,
+        tracking=order.tracking,
+        tracking_numbers=order.tracking_numbers,
+        changes=tuple(
+            Change(each.at, None, each.what, None, another_parcel=each.another_parcel)
+            for each in order.changes or ()
+            if each.what in ("open", "packed", "shipped", "tracked")
+        ),
+        refunds=tuple([_to_units(each) for each in order.refunds if each.lines]),
+        held_by=order.held_by,
+        shipping_holds=order.shipping_holds,
+        added_to=order.added_to,
+        addition_to=order.addition_to,
+        additions=tuple([ListedAddition(a.id, a.number) for a in order.additions]),
+    )
+
+
+def _to_packed_line(line: ShownLine, has_prices: bool) -> ShownLine:
+    return ShownLine(
+        line.item,
+        line.name,
+        line.quantity,
+        price=line.price if has_prices else None,
+        total=line.total if has_prices else None,
+        texts=line.texts,
+        choice_label=line.choice_label,
+        preorder_date=line.preorder_date,
+        waiting=line.waiting,
+    )
+
+
+def _to_units(refund: Refund) -> Refund:
+    """Reduce a refund to the units that are no longer to be packed."""
+    lines = tuple([RefundedLine(each.item, each.quantity, 0) for each in refund.lines])
+    return Refund(0, lines, 0, None, (), id=refund.id, status="done", at=refund.at)

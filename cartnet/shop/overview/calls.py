@@ -144,7 +144,8 @@ GET_ORDER_COUNTS: Final = Call(
     "staff",
     "Count the orders that are to pack, packed, on hold, unpaid, to be paid on"
     " delivery or on invoice, overdue, or due a refund. It fails with `unavailable`"
-    " while a shard is down",
+    " while a shard is down. The right `packing` gets the first three counts, and 0"
+    " for the others",
     OrderListCounts,
     http="GET /order-counts",
     right="orders",

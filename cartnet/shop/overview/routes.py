@@ -74,6 +74,7 @@ class OverviewRoutes:
         routes.add(calls.GET_SOURCES, self._get_sources)
         routes.add(calls.GET_TAKINGS, self._get_takings)
         routes.add(calls.GET_ORDER_COUNTS, self._get_order_counts)
+        routes.add_for_packers(calls.GET_ORDER_COUNTS, self._count_for_packer)
 
     async def _get_overview(
         self, context: RequestContext[calls.GetOverviewArgs]
@@ -136,6 +137,16 @@ class OverviewRoutes:
         deadline = context.deadline
         await self._rights.require(context.request.session, "orders", deadline)
         return await self._count_orders(await self._readers(deadline))
+
+    async def _count_for_packer(
+        self, context: RequestContext[NoArguments], _: str
+    ) -> OrderListCounts:
+        """Return the counts of a packer's lists, and 0 for all others."""
+        counts = await self._count_orders(await self._readers(context.deadline))
+        shown = dict.fromkeys(OrderListCounts.__struct_fields__, 0)
+        for name in ("to_pack", "packed", "on_hold"):
+            shown[name] = getattr(counts, name)
+        return OrderListCounts(**shown)
 
     async def _count_orders(self, shards: Iterable[ShardReader]) -> OrderListCounts:
         """Add up the shards' counts."""

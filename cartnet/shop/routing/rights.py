@@ -35,6 +35,11 @@ class CallerRights(msgspec.Struct):
     withheld: tuple[str, ...] = ()
     common_password: bool = False
 
+    @property
+    def is_packer(self) -> bool:
+        """True if the caller may pack and ship orders, but not manage them."""
+        return "packing" in self.rights and "orders" not in self.rights
+
 
 class _Account(AccountIdentity):
     totp: bool = False

@@ -2,25 +2,30 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, TypeVar
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.routing.rights import RightsChecker
 from cartnet.shop.sessions.users import OPERATOR
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Awaitable, Callable
 
     from twisted.internet.defer import Deferred
 
-    from cartnet.shop.api.call import Access, Call, Destination
+    from cartnet.shop.api.call import Access, AnyCall, Call, Destination
     from cartnet.shop.api.request_context import Handler
     from cartnet.shop.routing.forwarder import Forwarder
     from cartnet.shop.routing.rights import CallerRights
+
+    type PackerRoute[A] = Callable[[RequestContext[A], str], Awaitable[object]]
+    """Handles a call for a packer, whose name is its second argument."""
 
 A = TypeVar("A", bound=Arguments)
 R = TypeVar("R")
@@ -47,6 +52,7 @@ class Routes:
         self.rights = RightsChecker(forwarder.inventory, forwarder.shards)
         self.on_stop: list[Callable[[], None]] = []
         self._own: dict[str, Handler] = {}
+        self._for_packers: dict[str, PackerRoute[Any]] = {}
         self._defaults: dict[Destination, Handler] = {
             "session": self.forward_by_session,
             "inventory": self.forward_to_inventory,
@@ -60,6 +66,34 @@ class Routes:
     def add_default(self, group: Destination, route: Handler) -> None:
         """Set the default route of the calls to a group."""
         self._defaults[group] = route
+
+    def add_for_packers(self, call: Call[A, R], route: PackerRoute[A]) -> None:
+        """Open a call that needs the right ``orders`` to packers, by a second route.
+
+        Only a client's own request takes it. So a route that checks its caller's access
+        to an order with :meth:`call` admits no packer.
+        """
+        self._for_packers[call.name] = route
+
+    def admit_packers(self, call: AnyCall, route: Handler) -> Handler:
+        """Make a route pass the packers whom it refuses to theirs, if they have one."""
+        if call.name not in self._for_packers:
+            return route
+        return partial(self._route_or_admit_packer, route)
+
+    async def _route_or_admit_packer(
+        self, route: Handler, context: RequestContext
+    ) -> object:
+        try:
+            return await route(context)
+        except ApiError as error:
+            # To a customer, another customer's order is `not_found`.
+            if error.code not in ("forbidden", "not_found"):
+                raise
+            caller = await self.rights.find(context.request.session, context.deadline)
+            if not caller.is_packer:
+                raise
+        return await self._for_packers[context.call.name](context, caller.user)
 
     def replace(self, call: Call[A, R], route: Handler[A, R]) -> Handler[A]:
         """Replace a call's route. Return the old route, which the new one may call."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final, Literal, get_args
 
 import msgspec
@@ -15,9 +16,16 @@ GUEST_PREFIX: Final = "~"
 The bare prefix also replaces the username in the orders of a deleted account.
 """
 
-Right = Literal["orders", "catalogue", "customers", "payments", "cluster", "settings"]
+Right = Literal[
+    "orders", "catalogue", "customers", "payments", "cluster", "settings", "packing"
+]
 
 RIGHTS: Final[tuple[Right, ...]] = get_args(Right)
+
+
+def with_implied_rights(rights: Collection[str]) -> set[str]:
+    """Return some rights, and those that they include. Only the former are stored."""
+    return {*rights, "packing"} if "orders" in rights else set(rights)
 
 
 def is_guest(username: str) -> bool:

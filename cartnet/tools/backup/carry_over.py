@@ -27,7 +27,7 @@ from cartnet.shop.machines.revocations import Key, Kind, RevocationRow, hash_sub
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.sessions.users import GUEST_PREFIX
+from cartnet.shop.sessions.users import GUEST_PREFIX, with_implied_rights
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
 from cartnet.shop.webhooks.tables import WebhookRow
 
@@ -187,7 +187,7 @@ class _CarryOver:
     def _reduce_staff(self) -> Iterator[str]:
         """Take away the rights that staff have lost. No right is ever granted."""
         later = {
-            (row.username, row.created_at): row.rights.split()
+            (row.username, row.created_at): with_implied_rights(row.rights.split())
             for row in self._later.rows(StaffMemberRow)
         }
         for member in self._tables.select(StaffMemberRow, "TRUE ORDER BY username"):

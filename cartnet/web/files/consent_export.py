@@ -45,6 +45,7 @@ async def generate_consents(
 ) -> AsyncGenerator[bytes]:
     """Yield the consents as CSV, holding at most one page of orders in memory."""
     await shop.require_right("customers")
+    await shop.require_right("orders")
     info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)
     zone = ZoneInfo(info.timezone)
     search = search_arguments(query, zone)

@@ -37,6 +37,7 @@ async def generate_orders(
     shop: ShopClient, query: Mapping[str, str], chosen: CsvFormat
 ) -> AsyncGenerator[bytes]:
     """Yield orders as CSV, holding at most one page of them in memory."""
+    await shop.require_right("orders")
     info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)
     search = search_arguments(query, ZoneInfo(info.timezone))
     page = await shop.send_once(FIND_ORDERS(**search), first=True)

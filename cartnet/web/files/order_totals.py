@@ -97,6 +97,7 @@ class TotalsFile(NamedTuple):
     async def generate(
         self, shop: ShopClient, query: Mapping[str, str], csv: CsvFormat
     ) -> AsyncGenerator[bytes]:
+        await shop.require_right("orders")
         if self.right:
             await shop.require_right(self.right)
         info = await shop.send_once(GET_SHOP().decoded_as(ShopLocale), first=True)

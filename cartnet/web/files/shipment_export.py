@@ -64,7 +64,8 @@ out the others too, unless you tick **Include orders with warnings**.
     packaging. It is empty if any product lacks a weight, because you would otherwise
     buy too little postage.
 :column Shipping method: The name of the chosen method.
-:column Value, Currency: The price that the customer paid for the contents.
+:column Value, Currency: The price that the customer paid for the contents. A packer's
+    file has no value for an order that is already shipped.
 :column Contents: The quantities and names of the products to send.
 :column Country (3 letters): A code such as ``DEU``.
 :column Collect on delivery: The amount that the carrier must collect. A download from
@@ -86,7 +87,7 @@ async def generate_shipments(
     inventory: Client, shop: ShopClient, query: Mapping[str, str], csv_format: CsvFormat
 ) -> AsyncGenerator[bytes]:
     """Yield a row for each parcel, reading one page of orders at a time."""
-    await shop.require_right("orders")
+    await shop.require_right("packing")
     info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
     currency = Currency(info.currency, info.decimals)
     places = _choose_columns(query)
@@ -217,6 +218,7 @@ def format_row(
     ounces = f"{grams / _GRAMS_PER_OUNCE:.2f}".replace(".", point)
     currency = first.currency_or(currency)
     due = sum(order.due_on_delivery() for order in orders)
+    has_prices = all(line.price is not None for each in orders for line in each.lines)
     cells = (
         join_names(str(order.number or order.id) for order in orders),
         *(address.name, address.company, address.line1, address.line2),
@@ -225,7 +227,8 @@ def format_row(
         *(contact.email, contact.phone),
         *((format_amount(grams, 3, point), ounces) if grams else ("", "")),
         method.name if method else None,
-        *(format_amount(value, currency.decimals, point), currency.code),
+        format_amount(value, currency.decimals, point) if has_prices else None,
+        currency.code,
         "; ".join(contents),
         _three_letter_codes().get(address.country),
         format_amount(due, currency.decimals, point) if due else None,

@@ -63,7 +63,7 @@ class ShipmentUpload:
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self.calls, self.environment.clock, request)
-        await shop.require_right("orders")
+        await shop.require_right("packing")
         chosen = [query.get(name, "") for name in COLUMN_PARAMETERS]
         report = await read_upload(self.environment, read_parcels, data, *chosen)
         if not (report.order_column and report.tracking_column):
@@ -190,7 +190,7 @@ async def _ship(shop: ShopClient, order: Order, parcels: list[Parcel]) -> None:
         try:
             await shop.send_raw(call)
         except ApiError as error:
-            if error.code not in ("conflict", "too_large"):
+            if error.code not in ("conflict", "not_found", "too_large"):
                 raise
             # For example, the order has been cancelled since it was read.
             for each in parcels:

@@ -11,6 +11,7 @@ from cartnet.base.timeouts import gather, pause
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
+from cartnet.shop.sessions.users import with_implied_rights
 from cartnet.web.http.requests import HttpCaller, session_of
 
 if TYPE_CHECKING:
@@ -122,5 +123,6 @@ class ShopClient:
 
         :raises ApiError: ``forbidden`` if the user lacks it.
         """
-        if right not in (await self.send(GET_RIGHTS(), first=True)).rights:
+        own = await self.send(GET_RIGHTS(), first=True)
+        if right not in with_implied_rights(own.rights):
             raise ApiError("forbidden", f"This needs the permission {right}.")

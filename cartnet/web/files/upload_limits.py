@@ -131,7 +131,7 @@ class UploadLimiter:
         reject_cross_origin(request)
         shop = ShopClient(self._calls, self._clock, request)
         if path == SHIPMENTS.encode():
-            await shop.require_right("orders")
+            await shop.require_right("packing")
         elif self._authenticate_app and path.startswith(b"/wp-json/"):
             await self._authenticate_app(request)
         else:

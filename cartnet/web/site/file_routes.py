@@ -315,7 +315,8 @@ FILE_ROUTES: Final = (
         tag="orders",
         errors=("not_found",),
         right="orders",
-        description="Select orders with either `orders` or `shipping_method`.",
+        description="Select orders with either `orders` or `shipping_method`. The right"
+        " `packing` is enough too.",
     ),
     FileRoute(
         "post",
@@ -333,6 +334,7 @@ FILE_ROUTES: Final = (
         size=f"at most {uploads.SHIPMENT_FILE_BYTES_MAX} bytes",
         tag="orders",
         right="orders",
+        description="The right `packing` is enough too.",
     ),
     FileRoute(
         "get",

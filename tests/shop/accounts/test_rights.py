@@ -139,6 +139,10 @@ class RightsTests(MarketCase):
                 is_allowed |= (call.name, right) in {
                     ("get_restore_review", "orders"),
                     ("list_shipping_classes", "settings"),
+                    ("find_orders", "packing"),
+                    ("get_order_counts", "packing"),
+                    ("mark_order", "packing"),
+                    ("ship_order", "packing"),
                 }
                 code = self.code(call.name, token)
                 self.assertEqual(code != "forbidden", is_allowed, (call.name, right))

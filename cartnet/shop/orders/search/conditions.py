@@ -7,7 +7,7 @@ from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.replication.objects.tables import among, padded
-from cartnet.shop.orders import contacts, due_dates, exchanges
+from cartnet.shop.orders import contacts, due_dates, exchanges, packing
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.references import parse_order_number
@@ -100,6 +100,10 @@ def sql_conditions(
         conditions.append(f"log_index NOT IN ({build_held_query(tables)})")
     if criteria.on_hold:
         conditions.append(on_hold_sql(build_held_query(tables)))
+    if criteria.as_packer:
+        readable, parameters = packing.build_readable_condition(tables, criteria.now)
+        conditions.append(readable)
+        values += parameters
     if criteria.user is not None:
         conditions.append("username = ?")
         values.append(criteria.user)

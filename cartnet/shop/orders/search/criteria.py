@@ -34,6 +34,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     :ivar now: The wall-clock time at which the search began.
     :ivar uninvoiced: Whether to select only the paid pre-orders without an invoice.
     :ivar exchange_problem: Whether to select only the orders that have that field.
+    :ivar as_packer: Whether to select only the orders that a packer may read.
     :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
     """
 
@@ -58,6 +59,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
     owed_on_invoice: bool = False
     overdue: bool = False
     now: int = 0
+    as_packer: bool | None = None
 
 
 class OrderPosition(NamedTuple):

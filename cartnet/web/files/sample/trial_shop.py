@@ -51,6 +51,7 @@ async def require_new_shop(shop: ShopClient) -> None:
 async def find_sign_of_use(shop: ShopClient) -> str | None:
     """Return what the shop has that suggests real use, such as ``orders``."""
     settings = await shop.send(GET_SETTINGS())
+    await shop.require_right("orders")  # A packer's search would miss most orders.
     if (await shop.send(FIND_ORDERS(limit=1))).orders:
         return "orders"
     if settings.version and not _are_samples(settings):

@@ -5,6 +5,7 @@ import { CheckboxField } from "../widgets/form_dialog.js";
 /** Each permission's `[label, description]`. */
 export const PERMISSIONS = {
   orders: ["Orders", "view, pack and ship orders, and cancel them with a full refund"],
+  packing: ["Packing", "only pack and ship orders, without seeing sales or older orders"],
   payments: ["Payments", "record payments and refunds, and read the books"],
   catalogue: ["Products", "edit products, prices and stock"],
   customers: ["Customers", "change email addresses, log customers out and delete accounts"],

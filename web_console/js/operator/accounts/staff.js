@@ -140,7 +140,7 @@ export class Staff {
    */
   #editPermissions(/** @type {string | null} */ user, /** @type {string[]} */ granted) {
     const boxes = permissionFields(Object.keys(PERMISSIONS), granted);
-    const [orders, payments] = boxes;
+    const [orders, , payments] = boxes;
     // Payments are confirmed on the order page, so they need the orders permission too.
     payments.input.addEventListener("change", () => {
       orders.input.checked ||= payments.input.checked;

@@ -1,0 +1,294 @@
+"""The orders that a packer reads and changes, and the parts of them that she sees."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from twisted.internet.defer import Deferred
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.shop.accounts.calls import CREATE_TOKEN, PUT_STAFF
+from cartnet.shop.orders.calls import FindOrders
+from cartnet.shop.sessions.users import RIGHTS
+from cartnet.shop.withdrawals.holds_job import HoldsJob
+from tests.fake_stripe.server import TEST_KEY, FakeStripe
+from tests.shop.order_table.kinds import KINDS, TWO_MUGS
+from tests.shop.order_table.shop import BUYER, EMAIL, REFERENCE, TableShop
+from tests.shop.order_table.steps import STEPS
+from tests.shop.payments.steps import bank
+from tests.shop.staff_orders.entries import token
+
+pytestmark = pytest.mark.standard
+
+PIA = {"username": "pia", "password": "parcels by the dozen"}
+
+SHOWN = {
+    "": "id number status delivery placed_at test currency decimals contact address"
+    " lines total payment_method shipping_method tracking tracking_numbers changes"
+    " refunds held_by shipping_holds added_to addition_to additions",
+    "contact": "name email address phone note",
+    "address": "name company line1 line2 city region postcode country",
+    "lines": "item name quantity price total texts choice_label preorder_date waiting"
+    " amount",  # Only a refund's lines have this field, and it is 0.
+    "texts": "text quantity",
+    "payment_method": "id",
+    "shipping_method": "id name price pickup",
+    "changes": "at by what note another_parcel",
+    "refunds": "id status at lines amount shipping tax taxes",
+    "shipping_holds": "kind level by order number verified",
+    "additions": "id number",
+}
+"""The fields that a packer may get, by the name of the field that contains them."""
+
+
+class PackingShop(TableShop):
+    """Employs the packer ``pia``, and has a token with the same right."""
+
+    def __init__(self, stripe):
+        super().__init__(stripe, "transfer")
+        self.ask("create_account", **PIA)
+        self.pia = self.ask("login", **PIA)["session"]
+        self.staff("put_staff", user="pia", rights=["packing"])
+        self.token = token(self, "printer", "packing")
+
+    def paid(self, item="mug"):
+        order = self.check_out(item)
+        self.pay(order)
+        return order
+
+    def attempt(self, call, session=None, **args):
+        """Make a call as a packer. Return ``ok``, or the error's reason or code."""
+        try:
+            self.ask(call, session or self.pia, **args)
+        except ApiError as error:
+            return error.details.get("reason", error.code)
+        return "ok"
+
+    def mark(self, order, delivery, **args):
+        return self.attempt("mark_order", order=order, delivery=delivery, **args)
+
+    def view(self, order):
+        return self.ask("get_order", self.pia, order=order)
+
+    def found(self, **filters):
+        page = self.ask("find_orders", self.token, **filters)
+        return {each["id"] for each in page["orders"]}
+
+    def check_hidden(self, order):
+        before = self.get(order)
+        assert order not in self.found() | self.found(text=order)
+        for session in (self.pia, self.token):
+            assert self.attempt("get_order", session, order=order) == "not_found"
+            assert self.attempt("ship_order", session, order=order) == "not_found"
+            assert self.mark(order, "shipped", session=session) == "not_found"
+        assert self.get(order) == before
+
+
+@pytest.fixture
+def shop():
+    with FakeStripe() as stripe:
+        shop = PackingShop(stripe)
+        yield shop
+        shop.stop()
+
+
+def check_fields(value, name=""):
+    for each in value if isinstance(value, list) else [value]:
+        if isinstance(each, dict):
+            assert each.keys() <= set(SHOWN[name].split()), name
+            assert not each.get("amount")
+            for key, field in each.items():
+                check_fields(field, key)
+
+
+def test_she_packs_ships_and_corrects_a_tracking_number(shop):
+    order = shop.paid()
+    assert shop.mark(order, "packed") == shop.mark(order, "open") == "ok"
+    assert shop.mark(order, "returned") == "forbidden"
+    assert shop.mark(order, "packed", note="Hello") == "forbidden"
+    assert shop.mark(order, "packed", internal_note="Hello") == "forbidden"
+    assert shop.attempt("ship_order", order=order, tracking="T-1") == "ok"
+    assert shop.mark(order, "shipped", tracking="T-2") == "ok"
+    assert shop.mark(order, "shipped", tracking="T-3", another_parcel=True) == "ok"
+    for delivery in ("open", "packed", "returned"):
+        assert shop.mark(order, delivery) == "forbidden"
+
+    shipped = shop.get(order)
+    assert shipped["tracking_numbers"] == ["T-2", "T-3"]
+    assert shipped["changes"][-1]["by"] == "pia"
+
+
+def test_she_finds_only_her_orders(shop):
+    unpaid, cancelled, returned = shop.check_out("mug"), shop.paid(), shop.paid()
+    handed_over = KINDS["counter sale"](shop)
+    shop.staff("mark_order", order=handed_over, delivery="shipped", tracking="T-1")
+    shop.staff("cancel_order", order=cancelled)
+    shop.staff("mark_order", order=returned, delivery="returned")
+    to_pack, packed, shipped = shop.paid(), shop.paid(), shop.paid()
+    held = shop.check_out("vase")
+    shop.mark(packed, "packed")
+    shop.mark(shipped, "shipped")
+
+    hers = {to_pack, packed, shipped, held}
+    assert shop.found() == shop.found(text=EMAIL) == shop.found(text="Ada") == hers
+    assert shop.found(on_hold=True) == shop.found(status="unpaid") == {held}
+    assert shop.found(status="placed", delivery="open") == {to_pack}
+    assert shop.ask("find_orders", shop.pia, limit=4)["next"] is None
+    counts = shop.ask("get_order_counts", shop.pia)
+    assert [name for name in counts if counts[name]] == ["to_pack", "packed", "on_hold"]
+    for order in (unpaid, cancelled, returned, handed_over):
+        shop.check_hidden(order)
+
+
+def test_only_a_new_shipment_renews_her_week(shop):
+    order = shop.paid()
+    first = {"order": order, "tracking": "T-1", "key": "first"}
+    assert shop.attempt("ship_order", shop.token, **first) == "ok"
+    shop.wait_days(6)
+    assert shop.mark(order, "shipped", tracking="T-2", session=shop.token) == "ok"
+    shop.skip(86_400 - 600)
+    assert shop.found() == {order}
+    shop.wait_days(0.01)
+    shop.pia = shop.ask("login", **PIA)["session"]
+    shop.check_hidden(order)
+    assert shop.attempt("ship_order", shop.token, **first) == "not_found"
+
+    shop.staff("mark_order", order=order, delivery="open")
+    shop.staff("mark_order", order=order, delivery="shipped")
+    assert shop.found() == {order}
+
+
+def test_she_reads_an_unpaid_addition_while_its_parcel_waits(shop):
+    order = shop.paid()
+    STEPS["adding"].take(shop, order)
+    [addition] = [each["id"] for each in shop.view(order)["additions"]]
+    assert shop.view(addition)["added_to"] == order
+    assert shop.mark(addition, "packed") == "not_found"
+
+    assert shop.mark(order, "shipped") == "ok"
+    shop.check_hidden(addition)
+
+
+@pytest.mark.parametrize(
+    "kind", ["holder", "preorder", "refunded", "withdrawal", "test_payment", "disputed"]
+)
+def test_she_passes_no_hold(shop, kind):
+    if kind in ("test_payment", "disputed"):
+        shop.method = "stripe"
+    if kind == "test_payment":
+        shop.use_key(TEST_KEY)
+    order = shop.paid("vase" if kind == "preorder" else "mug")
+    match kind:
+        case "holder":  # She placed this hold before she became a packer.
+            shop.staff("put_staff", user="pia", rights=["orders"])
+            shop.ask("hold_order", shop.pia, order=order)
+            shop.staff("put_staff", user="pia", rights=["packing"])
+        case "refunded":
+            shop.staff("refund_order", order=order, **TWO_MUGS)
+        case "withdrawal":
+            STEPS["withdrawing"].take(shop, order)
+            job = HoldsJob(shop.job_context())
+            shop.wait(Deferred.fromCoroutine(job.run_pass()))
+        case "disputed":
+            bank(shop, "dispute", shop.payments[order])
+    shop.run(5)
+
+    before = shop.get(order)
+    assert kind in [each["kind"] for each in shop.view(order)["shipping_holds"]]
+    check_fields(shop.view(order))
+    for session in (shop.pia, shop.token):
+        assert shop.attempt("ship_order", session, order=order) == "held"
+        for delivery in ("packed", "shipped"):
+            assert shop.mark(order, delivery, session=session) == "held"
+    assert shop.get(order) == before
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_she_gets_only_the_listed_fields(shop, kind):
+    order = KINDS[kind](shop)
+    shop.make_payable(order)
+    shop.staff("note_order", order=order, internal_note="SECRET")
+    shop.staff("annotate_order", order=order, meta=[["key", '"SECRET"']])
+    responses = shop.ask("find_orders", shop.pia)["orders"]
+    if shop.attempt("ship_order", order=order) == "ok":
+        shop.staff("mark_order", order=order, delivery="shipped", note="SECRET")
+        shipped = [
+            shop.view(order),
+            shop.ask("ship_order", shop.pia, order=order),
+            shop.ask("mark_order", shop.token, order=order, delivery="shipped"),
+        ]
+        assert not any(line["price"] for each in shipped for line in each["lines"])
+        responses += shipped
+
+    check_fields(responses)
+    for text in ("SECRET", REFERENCE, "operator"):
+        assert text not in json.dumps(responses)
+    assert not any(each["total"] for each in responses)
+
+
+def test_she_sees_which_units_are_refunded(shop):
+    order = shop.paid()
+    shop.staff("refund_order", order=order, lines=[{"item": "mug", "quantity": 1}])
+    shop.staff("refund_order", order=order, amount=100)
+
+    [refund] = shop.view(order)["refunds"]
+    assert refund["lines"] == [{"item": "mug", "quantity": 1, "amount": 0}]
+    check_fields(shop.view(order))
+
+
+def test_she_collects_only_what_is_due_on_delivery(shop):
+    invoiced = shop.enter(TWO_MUGS | BUYER, invoice_days=14)
+    shop.method = "on_delivery"
+    due, settled = shop.check_out("mug"), shop.paid()
+
+    assert shop.view(due)["total"] == shop.get(due)["total"]
+    assert shop.view(due)["payment_method"] == {"id": "on_delivery"}
+    for order in (invoiced, settled):
+        assert shop.view(order)["total"] is None
+        assert "payment_method" not in shop.view(order)
+    check_fields(shop.ask("ship_order", shop.pia, order=invoiced))
+    assert shop.get(invoiced)["due_at"]
+
+
+def test_each_filter_is_allowed_or_forbidden(shop):
+    allowed = {"status": "placed", "delivery": "open", "text": "x", "numbers": [1]}
+    allowed |= {"shipping_method": "parcel", "before": "1-a-1"}
+    allowed |= dict.fromkeys(("since", "until", "limit"), 1)
+    allowed |= dict.fromkeys(("on_hold", "exact", "partial"), True)
+    assert shop.attempt("find_orders", **allowed) == "ok"
+    for name in set(FindOrders.__struct_fields__) - allowed.keys():
+        value = {"user": "ada", "buyer": EMAIL}.get(name, True)
+        expected = "bad_request" if name == "as_packer" else "forbidden"
+        assert shop.attempt("find_orders", **{name: value}) == expected, name
+
+
+def test_other_rights_do_not_widen_her_view(shop):
+    order = shop.paid()
+    shop.staff("issue_invoice", order=order)
+    shop.staff("put_staff", user="pia", rights=[r for r in RIGHTS if r != "orders"])
+
+    check_fields(shop.view(order))
+    check_fields(shop.ask("mark_order", shop.pia, order=order, delivery="packed"))
+    assert shop.attempt("export_guest", email=EMAIL) == "forbidden"
+    for call in ("export_order", "list_order_withdrawals"):
+        assert shop.attempt(call, order=order) == "not_found", call
+
+    shop.staff("put_staff", user="pia", rights=["packing", "orders"])
+    assert shop.view(order) == shop.get(order)
+
+
+def test_a_manager_may_help_a_packer_to_log_in(shop):
+    manager = token(shop, "manager", "orders", "customers")
+    helpdesk = token(shop, "helpdesk", "customers")
+
+    assert shop.attempt("create_reset", manager, user="pia") == "ok"
+    assert shop.attempt("create_reset", helpdesk, user="pia") == "forbidden"
+
+
+@pytest.mark.parametrize("call", [PUT_STAFF, CREATE_TOKEN], ids=lambda call: call.name)
+def test_only_granting_packing_shuts_out_the_previous_release(call):
+    for right in RIGHTS:
+        needed = call.argument_versions.required_version({"rights": [right]})
+        assert needed == (versions.V15 if right == "packing" else 0)
