@@ -35,7 +35,8 @@ def transfer_reference(settings: Settings, order: Order) -> str:
 def transfer_code(settings: Settings, order: Order) -> segno.QRCode | None:
     """Return the code for an order that awaits a transfer in euros, if it has one."""
     method = order.payment_method
-    if order.status != "unpaid" or method is None or method.id != "bank_transfer":
+    is_owed = order.status == "unpaid" or order.due_on_invoice()
+    if not is_owed or method is None or method.id != "bank_transfer":
         return None
     if order.currency != "EUR" or order.decimals is None:
         return None

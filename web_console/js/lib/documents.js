@@ -71,7 +71,7 @@ function deriveDocuments(order, shop) {
     shipping_price: order.shipping,
     shipping_method: order.shipping_method?.name,
     payment_method: order.payment_method,
-    pay_by: order.pay_by,
+    pay_by: order.pay_by ?? order.due_at,
     paid_at: changes.find(({ what }) => what === "paid" || what === "settled")?.at,
     supplied_at: suppliedAt(changes),
     test: payment?.test,

@@ -19,6 +19,8 @@ from cartnet.shop.notifications.mails.order_parts import (
 from cartnet.shop.notifications.mails.payment_requests import (
     amount_due,
     clearing_notice,
+    invoice_reminder,
+    invoice_request,
     payment_reminder,
     payment_request,
 )
@@ -54,6 +56,8 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
             return clearing_notice()
         case ("confirmation_resent", "unpaid"):
             return payment_reminder(shop, order)
+        case ("confirmation_resent", _) if order.due_on_invoice() and order.due_at:
+            return invoice_reminder(shop, order)
         case ("confirmation_resent", _):
             again = _(
                 "We are sending you this confirmation again. It is not a new order."
@@ -98,6 +102,11 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
             )
         case ("shipped" | "tracked", _) if not (is_pickup or is_unmailed):
             return shipping_notice(shop, order)
+        case ("shipped", _) if order.due_on_invoice() and not is_unmailed:
+            # Collecting an order starts its payment term, and causes no other mail.
+            collected = _("You have collected your order.")
+            title = _("Please pay for your order %(number)s")
+            return Announcement(title, [collected, *invoice_request(shop, order)])
         case ("delayed", _) if not is_unmailed:
             title = _("A new date for your order %(number)s")
             together = preorder_notice(order) if len(order.lines) > 1 else ()
@@ -110,7 +119,7 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
             return Announcement(
                 _("We have updated the details of your order %(number)s"),
                 [_("Please check that they are correct now.")]
-                + (reminder.blocks if reminder else []),
+                + (reminder.blocks if reminder else invoice_request(shop, order)),
                 has_address=True,
             )
         case ("cancelled", _) if not is_moved_to_cart(order):
@@ -148,9 +157,10 @@ def _confirmation(shop: SettingsCache, order: Order) -> Announcement:
     return Announcement(title, blocks, has_address=True, kind="confirmed")
 
 
-def _thanks_unpaid(shop: SettingsCache, order: Order) -> Iterator[str]:
+def _thanks_unpaid(shop: SettingsCache, order: Order) -> Iterator[Block]:
     """Thank the customer for an order that was placed without a payment."""
     yield _("Thank you for your order.")
+    yield from invoice_request(shop, order, is_first=not order.changes)
     method = order.payment_method
     if method is not None and method.id == "on_delivery":
         yield _("Please pay %(total)s when you receive it.") % {

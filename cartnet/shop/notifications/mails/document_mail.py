@@ -5,10 +5,14 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import _, use_language
-from cartnet.shop.documents.pdf.content import explanation_of, title_of
+from cartnet.shop.documents.pdf.content import explanation_of, payment_terms, title_of
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE, file_stem
 from cartnet.shop.notifications.errors import MailRejected
-from cartnet.shop.notifications.mails.mail_layout import Attachment, MailMessage
+from cartnet.shop.notifications.mails.mail_layout import (
+    Attachment,
+    MailMessage,
+    isolate_bidi,
+)
 from cartnet.shop.notifications.mails.mail_parts import (
     customer_letterhead,
     greeting,
@@ -41,6 +45,7 @@ def document_mail(
         else:
             text = _("Here is a credit note for your order %(number)s.")
         explanation = " ".join(_explain(document))
+        terms = list(payment_terms(document)) if document.pay_by else []
     links = list(shop_link(shop, title, page))
     if pdf is None and not links:
         why = (
@@ -51,6 +56,7 @@ def document_mail(
     blocks: list[Block] = [text % {"number": document.order_number or document.order}]
     if explanation:
         blocks.append(explanation)
+    blocks += map(isolate_bidi, terms)
     files = [Attachment(f"{file_stem(document)}.pdf", PDF_TYPE, pdf)] if pdf else []
     letterhead = customer_letterhead(shop)
     hello = greeting(shop, document.buyer.name if document.buyer else None)

@@ -89,6 +89,8 @@ def _customer_details(order: Order, *, with_links: bool) -> str:
         details.append(f"Entered by {order.staff_entry.by}")
     if order.payment_method and order.payment_method.id == "on_delivery":
         details.append("Pays on delivery")
+    if days := order.invoice_days:
+        details.append(f"On invoice, due in {days} {'day' if days == 1 else 'days'}")
     if order.test:
         details.append("Test order: it stays out of the books")
     if order.payment and order.payment.test:

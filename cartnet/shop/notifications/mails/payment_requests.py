@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import datetime
 from io import BytesIO
 from typing import TYPE_CHECKING, override
+from zoneinfo import ZoneInfo
 
-from cartnet.base.i18n import _
+from cartnet.base.i18n import _, format_date, ngettext
 from cartnet.shop.notifications.mails.mail_layout import (
     Link,
     OwnerText,
@@ -16,6 +18,7 @@ from cartnet.shop.notifications.mails.mail_layout import (
 from cartnet.shop.notifications.mails.mail_parts import format_time, shop_link
 from cartnet.shop.notifications.mails.order_parts import (
     Announcement,
+    change_time,
     format_amount,
     latest_change,
     order_path,
@@ -83,24 +86,13 @@ def payment_request(
     if order.clearing:
         return None
     method = order.payment_method
-    instructions = shop.current.payment_instructions(method)
     values = {
         "deadline": format_time(shop, order.pay_by),
         "total": format_amount(shop, order, order.total or 0),
-        "number": order_reference(order),
     }
     is_transfer = method is not None and method.id == "bank_transfer"
     is_card = method is not None and method.id == "stripe"
-    requests: list[Block] = []
-    if method and instructions and is_own_method(method):
-        requests += _own_method_blocks(shop, order, method.name or "", instructions)
-    elif is_transfer and instructions:
-        requests.append(_transfer_panel(shop, order, instructions))
-    elif is_transfer or (instructions is not None and not is_card):
-        request = _('Please pay %(total)s with the reference "order %(number)s".')
-        requests.append(request % values)
-        if instructions:
-            requests.append(isolate_bidi(instructions))
+    requests = [] if is_card else _how_to_pay(shop, order)
     # The buyer of an order that staff entered has seen no checkout, so only the mail
     # leads to the payment page.
     if (with_link or order.staff_entry) and not is_transfer:
@@ -128,6 +120,68 @@ def payment_request(
         kind=kind,
         has_address=True,
     )
+
+
+def invoice_request(
+    shop: SettingsCache, order: Order, *, is_first: bool = False
+) -> list[Block]:
+    """Say when and how to pay an order, if it is owed on invoice.
+
+    :param is_first: Whether no earlier mail has said how to pay. Otherwise the customer
+        may have made a transfer that staff have not recorded yet.
+    """
+    if not order.due_on_invoice():
+        return []
+    blocks: list[Block] = [_due_date(shop, order), *_how_to_pay(shop, order)]
+    if not is_first:
+        blocks.append(_("If you have already paid, please do not pay again."))
+    return blocks
+
+
+def invoice_reminder(shop: SettingsCache, order: Order) -> Announcement:
+    """Remind the customer of an order that is owed on invoice, and has a due date."""
+    numbers = [each.number for each in order.documents or () if each.kind == "invoice"]
+    if numbers and numbers[-1]:
+        text = _("We have not yet received your payment for invoice %(number)s.")
+        text %= {"number": numbers[-1]}
+    else:
+        text = _("We have not yet received your payment for this order.")
+    title = _("Payment reminder for your order %(number)s")
+    return Announcement(title, [text, *invoice_request(shop, order)])
+
+
+def _due_date(shop: SettingsCache, order: Order) -> str:
+    """Say when a payment on invoice is due, as seen from the order's latest change."""
+    if order.due_at is None:
+        days = order.invoice_days or 0
+        return ngettext(
+            "Payment is due within %(days)s day of the invoice date.",
+            "Payment is due within %(days)s days of the invoice date.",
+            days,
+        ) % {"days": days}
+    zone = ZoneInfo(shop.current.timezone)
+    day = datetime.fromtimestamp(order.due_at, zone).date()
+    if datetime.fromtimestamp(change_time(order), zone).date() > day:
+        return _("Payment was due on %(date)s.") % {"date": format_date(day)}
+    return _("Payment is due by %(date)s.") % {"date": format_date(day)}
+
+
+def _how_to_pay(shop: SettingsCache, order: Order) -> list[Block]:
+    """Give the amount, the reference and the owner's instructions for a payment."""
+    method = order.payment_method
+    instructions = shop.current.payment_instructions(method)
+    is_transfer = method is not None and method.id == "bank_transfer"
+    if method and instructions and is_own_method(method):
+        return _own_method_blocks(shop, order, method.name or "", instructions)
+    if is_transfer and instructions:
+        return [_transfer_panel(shop, order, instructions)]
+    if not is_transfer and instructions is None:
+        return []
+    request = _('Please pay %(total)s with the reference "order %(number)s".') % {
+        "total": format_amount(shop, order, order.total or 0),
+        "number": order_reference(order),
+    }
+    return [request, isolate_bidi(instructions)] if instructions else [request]
 
 
 def _own_method_blocks(
@@ -183,12 +237,13 @@ def _action_request(
     return Announcement(title, blocks, has_address=True)
 
 
-def amount_due(shop: SettingsCache, order: Order, *, is_first: bool) -> Iterator[str]:
-    """Say what is to be paid on delivery, if anything.
+def amount_due(shop: SettingsCache, order: Order, *, is_first: bool) -> Iterator[Block]:
+    """Say what is to be paid on delivery or on invoice, if anything.
 
     :param is_first: False if the customer may have paid for an earlier parcel, which
         staff have not recorded yet.
     """
+    yield from invoice_request(shop, order)
     if not (amount := order.due_on_delivery()):
         return
     if is_first:

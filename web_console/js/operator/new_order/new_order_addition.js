@@ -79,6 +79,7 @@ export class OrderAddition {
       shipping_method: copied.shipping_method,
       shipping_price: terms.mayCharge ? 0 : undefined,
       payment_method: original.payment_method?.id,
+      invoice_days: original.invoice_days,
     });
     const shipping = terms.mayCharge
       ? "Its shipping is free unless you enter a price."
@@ -90,7 +91,8 @@ export class OrderAddition {
     ];
     const paragraphs = [h("p", { class: "related-orders" }, text), droppedCodeNote(original)];
     const content = h("div", { class: "stack-s" }, paragraphs);
-    setChildren(this.element, h("div", { class: "notice accent" }, icon("info"), content));
+    const notice = h("div", { class: "notice accent" }, icon("info"), content);
+    setChildren(this.element, notice, terms.invoiceRefusal(original));
   }
 
   /** Show or remove the warning about the shipping method. */

@@ -40,13 +40,15 @@ export async function confirmPrices(lines, { price, method, shop }) {
 
 /**
  * Return a notice if the invoice of an order will lack the buyer's name or address.
- * @param {import("./new_order_buyer.js").BuyerData} body
+ * @param {import("./new_order_buyer.js").BuyerData & { invoice_days?: number }} body
  * @param {Partial<Api.ShopInfo>} shop
  */
 export function invoiceNotice(body, total = 0, shop = {}) {
   const { contact, address, billing_address } = body;
   if (!total || billing_address || address?.line1) return null;
   const title = `The invoice will ${contact?.name ? "have no address" : "name nobody"}`;
+  if (body.invoice_days && !contact?.name)
+    return warningNotice(title, "Enter the customer's name, so that you know who owes the money.");
   if (shop.country !== "DE" || shop.currency !== "EUR" || total <= GERMAN_SMALL_INVOICE_MAX)
     return h("p", { class: "hint" }, `${title}. To change that, add a billing address.`);
   const rule = "a German invoice needs the buyer's name and address. Add a billing address.";

@@ -16,7 +16,7 @@ import { formatList } from "../widgets/words.js";
  * @typedef {import("./new_order_buyer.js").BuyerData & {
  *   lines: Api.OrderLineArgs[], handed_over?: boolean, shipping_method?: string,
  *   shipping_price?: number, discount_code?: string, paid?: Api.PaidArgs, copied_from?: string,
- *   replaces?: boolean, payment_method?: string }} CopyArguments
+ *   replaces?: boolean, payment_method?: string, invoice_days?: number | null }} CopyArguments
  */
 
 /** A form's link to the order that it copies, and the notices about that order. */
@@ -61,7 +61,10 @@ export class OrderCopy {
     }
     buyer.show(copied);
     if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
-    terms.show({ payment_method: order.payment_method?.id, ...given });
+    const { payment_method: method, invoice_days } = order;
+    terms.show({ payment_method: method?.id, invoice_days, ...given });
+    const refusal = !given.paid && terms.invoiceRefusal(order);
+    if (refusal) this.element.append(refusal);
     if (given.shipping_price !== undefined)
       this.#shipping = { price: given.shipping_price, parcel: this.#describeParcel() };
     terms.price.input.addEventListener("input", () => {

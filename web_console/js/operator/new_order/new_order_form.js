@@ -64,7 +64,7 @@ export class OrderForm {
     products.firstChild.append(terms.handedOver.element);
     const cards = [products, card("Customer", buyer.content, this.invoice), this.delivery];
     const main = h("div", { onrecount: () => this.update(true) }, cards);
-    const payment = [terms.isPaid, terms.paidBy, terms.reference, terms.payment];
+    const payment = [terms.isPaid, terms.paidBy, terms.reference, terms.payment, terms.days];
     const discounts = fieldRow(terms.code, terms.percent);
     const side = card("Payment", this.totals, discounts, ...payment.map(({ element }) => element));
     this.inputs = h("fieldset", { class: "two-columns new-order" }, main, side);
@@ -106,6 +106,7 @@ export class OrderForm {
       const text = key === "email" ? normaliseEmail(value) : value;
       body[argument] = key ? { ...body[argument], [key]: text } : value;
     }
+    if (this.terms.isOnInvoice) delete body.payment_method;
     if (body.discount_percent && Number(body.discount_percent) === 0) delete body.discount_percent;
     return body;
   }
@@ -153,7 +154,8 @@ export class OrderForm {
     setText(this.difference, differs ? `The original cost ${was}. This copy costs ${now}.` : "");
     // On a phone, the button is visible while the Payment card is not.
     const paidBy = !terms.paidBy.element.hidden && terms.paidByLabels[terms.paidBy.value];
-    const label = ["Create order", quote && formatMoney(quote.total), paidBy]
+    const payment = terms.isOnInvoice ? "Invoice" : paidBy;
+    const label = ["Create order", quote && formatMoney(quote.total), payment]
       .filter(Boolean)
       .join(" · ");
     setText(this.button, this.#unconfirmed ? "Check again" : label);

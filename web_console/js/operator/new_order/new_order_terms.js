@@ -3,11 +3,17 @@
 
 import { CONTACT_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { setText } from "../../lib/dom.js";
-import { formatAmount, formatMoney } from "../../lib/format.js";
+import { formatAmount, formatMoney, plural } from "../../lib/format.js";
 import { paymentMethodName } from "../../lib/invoice.js";
 import { transferLabel } from "../orders/order_labels.js";
-import { moneyField, percentField, SelectField } from "../widgets/fields.js";
+import { warningNotice } from "../widgets/error_notice.js";
+import { integerField, moneyField, percentField, SelectField } from "../widgets/fields.js";
 import { CheckboxField, TextField } from "../widgets/form_dialog.js";
+
+/** The choice among the payment methods that stands for the argument `invoice_days`. */
+const INVOICE = "invoice";
+const USUAL_INVOICE_DAYS = 14;
+const INVOICE_DAYS_MAX = 365;
 
 /** The delivery, discount and payment of a new order. */
 export class OrderTerms {
@@ -19,15 +25,24 @@ export class OrderTerms {
   paidBy = new SelectField("paid.by", "Paid by", []);
   reference = new TextField("paid.reference", "Reference", { maxlength: CONTACT_CHARACTERS_MAX });
   payment = new SelectField("payment_method", "Payment method", []);
+  days = integerField("invoice_days", "Days to pay", {
+    min: 1,
+    max: INVOICE_DAYS_MAX,
+    missing: "Enter the number of days.",
+  });
   /** @type {string | undefined} The shipping method that staff chose, or else the cheapest is used. */
   wanted;
   /** @type {string | undefined} The payment method that staff chose, which some quotes may lack. */
   #wantedPayment;
+  /** @type {Api.Quote["payment_methods"]} The payment methods of the latest quote. */
+  #quotedPayments = [];
   #isPrepaid = false; // Whether the payment comes from the order that this one replaces.
 
   constructor(/** @type {import("./new_order.js").Context} */ { shop, mayCharge }) {
     this.mayCharge = mayCharge;
     this.shop = shop;
+    this.mayInvoice =
+      mayCharge && Boolean(shop.info.payment_methods?.some(({ id }) => id === "bank_transfer"));
     /** @type {Record<string, string>} */
     this.paidByLabels = {
       cash: "Cash",
@@ -37,10 +52,14 @@ export class OrderTerms {
     };
     this.paidBy.setChoices(Object.entries(this.paidByLabels));
     this.price = moneyField("shipping_price", "Shipping price", shop.info);
-    const { handedOver, method, price, code, percent, paidBy, reference, payment } = this;
-    this.fields = [handedOver, method, price, code, percent, paidBy, reference, payment];
+    const { handedOver, method, price, code, percent, paidBy, reference, payment, days } = this;
+    this.fields = [handedOver, method, price, code, percent, paidBy, reference, payment, days];
+    days.showValue(USUAL_INVOICE_DAYS);
     method.setChoices(shop.info.shipping_methods.map(describeMethod));
     handedOver.input.oninput = () => this.isPaid.showValue(this.#isPrepaid);
+    this.isPaid.input.oninput = () => {
+      if (handedOver.value) this.#wantedPayment = this.isPaid.value ? undefined : INVOICE;
+    };
     method.input.addEventListener("input", () => {
       this.wanted = method.value;
     });
@@ -53,10 +72,12 @@ export class OrderTerms {
    * Fill in arguments of `create_order`.
    * @param {import("./new_order_copy.js").CopyArguments} copied
    */
-  show({ handed_over, shipping_method, shipping_price, discount_code, paid, payment_method }) {
+  show(copied) {
+    const { handed_over, shipping_method, shipping_price, discount_code, paid } = copied;
     this.handedOver.showValue(this.mayCharge && handed_over);
     this.wanted = shipping_method ?? undefined;
-    this.#wantedPayment = payment_method;
+    this.#wantedPayment = copied.invoice_days && this.mayInvoice ? INVOICE : copied.payment_method;
+    this.days.showValue(copied.invoice_days ?? USUAL_INVOICE_DAYS);
     this.price.showValue(shipping_price);
     this.code.showValue(discount_code);
     this.#isPrepaid = Boolean(paid);
@@ -65,10 +86,23 @@ export class OrderTerms {
     this.reference.showValue(paid?.reference);
   }
 
-  /** Make the order unpaid. A handed-over order is always paid, so that is turned off too. */
+  /** Make the order unpaid. A handover would count as paid, so that is turned off too. */
   clearPayment() {
     this.#isPrepaid = false;
     for (const field of [this.handedOver, this.isPaid, this.reference]) field.showValue(undefined);
+  }
+
+  get isOnInvoice() {
+    return !this.payment.element.hidden && this.payment.value === INVOICE;
+  }
+
+  /** Create a warning if an order was on invoice, but one that follows from it cannot be. */
+  invoiceRefusal(/** @type {Api.Order} */ original) {
+    if (!original.invoice_days || this.mayInvoice) return null;
+    const advice = this.mayCharge
+      ? "For that, turn on the bank transfer under Settings → Payment."
+      : "For that, ask someone with the Payments permission.";
+    return warningNotice("Unlike its original, this order cannot be on invoice", advice);
   }
 
   get isPickup() {
@@ -80,11 +114,7 @@ export class OrderTerms {
   /** Offer the shipping and payment methods of a quote. */
   showQuote(/** @type {Api.Quote} */ quote) {
     this.price.input.placeholder = formatAmount(quote.shipping ?? 0);
-    this.payment.setChoices(
-      quote.payment_methods.map((each) => [each.id, paymentMethodName(each)]),
-    );
-    if (quote.payment_methods.some(({ id }) => id === this.#wantedPayment))
-      this.payment.showValue(this.#wantedPayment);
+    this.#quotedPayments = quote.payment_methods;
     if (this.handedOver.value || !quote.requires_shipping) return;
     const none = quote.shipping_method ? [] : [[undefined, "Enter the address first"]];
     this.method.setChoices([...none, ...quote.shipping_options.map(describeMethod)]);
@@ -100,10 +130,10 @@ export class OrderTerms {
 
   /** Show only the fields that apply. `isFree` means that the total is 0. */
   draw(/** @type {Record<string, boolean>} */ { hasParcel, isFree, isMailed, hasLineDiscount }) {
-    const { handedOver, isPaid, payment, code, percent, mayCharge } = this;
+    const { handedOver, isPaid, code, percent, mayCharge } = this;
 
-    if (handedOver.value) isPaid.showValue(true);
-    isPaid.input.disabled = handedOver.value || this.#isPrepaid;
+    if (handedOver.value && this.#wantedPayment !== INVOICE) isPaid.showValue(true);
+    isPaid.input.disabled = (handedOver.value && !this.mayInvoice) || this.#isPrepaid;
     this.paidBy.input.disabled = this.reference.input.disabled = this.#isPrepaid;
     // An order has one kind of discount.
     code.element.hidden = hasLineDiscount;
@@ -116,11 +146,33 @@ export class OrderTerms {
     isPaid.element.hidden = !mayCharge || isFree;
     this.paidBy.element.hidden = !isPaid.value || isFree;
     this.reference.element.hidden = !isPaid.value || isFree;
-    payment.element.hidden = isPaid.value || !payment.value;
+    this.#offerPayments();
+    const { payment, days } = this;
+    payment.element.hidden = isPaid.value || isFree || payment.input.length === 0;
     const hint = isMailed
       ? "The email says how to pay."
       : "Tell the customer how to pay: no email is sent.";
     setText(payment.element.querySelector(".hint"), payment.value === "on_delivery" ? "" : hint);
+    days.element.hidden = !this.isOnInvoice;
+    const start = handedOver.value
+      ? "They count from today, because the invoice is issued now."
+      : "They count from the shipment, or from an earlier invoice.";
+    setText(days.element.querySelector(".hint"), start);
+  }
+
+  /** Offer the ways to pay later. The invoice is never selected unless staff have chosen it. */
+  #offerPayments() {
+    const methods = this.handedOver.value ? [] : this.#quotedPayments;
+    /** @type {[string | undefined, string][]} */
+    const choices = methods.map((each) => [each.id, paymentMethodName(each)]);
+    if (this.mayInvoice) {
+      if (choices.length === 0 && !this.handedOver.value) choices.push([undefined, "Not chosen"]);
+      const { value: days } = this.days;
+      choices.push([INVOICE, days ? `Invoice, due in ${plural(days, "day")}` : "Invoice"]);
+    }
+    this.payment.setChoices(choices);
+    const wanted = choices.findIndex(([id]) => id === this.#wantedPayment);
+    this.payment.input.selectedIndex = Math.max(0, wanted);
   }
 }
 

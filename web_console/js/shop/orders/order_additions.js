@@ -5,6 +5,7 @@ import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
+import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { linkButton } from "../components.js";
 import { urlFor } from "../router.js";
 import { isDueOnDelivery, orderTitle, statusBadge } from "./order_labels.js";
@@ -66,7 +67,8 @@ function additionRow(/** @type {Addition} */ addition) {
 
 function amount(/** @type {Api.Order} */ order) {
   const total = formatMoney(order.total, order);
-  const isDue = (order.status === "unpaid" && !order.clearing) || isDueOnDelivery(order);
+  const isUnpaid = order.status === "unpaid" && !order.clearing;
+  const isDue = isUnpaid || isDueOnDelivery(order) || isOwedOnInvoice(order);
   if (!isDue) return h("span", { class: "num" }, total);
   return h("strong", {}, interpolate(gettext("%(total)s to pay"), { total }));
 }

@@ -3,6 +3,7 @@
 import { h } from "../../lib/dom.js";
 import { formatInteger, formatIsoDate, isolateText } from "../../lib/format.js";
 import { gettext, interpolate, ngettext, pgettext } from "../../lib/i18n.js";
+import { isBilled, remindersOf } from "../../lib/invoice_terms.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
 const DELIVERY_BADGES = {
@@ -64,7 +65,7 @@ export function statusBadge(order) {
     );
   if (order.status === "unpaid" && order.clearing && !order.payment_action)
     return h("span", { class: "badge accent dot" }, CHANGE_LABELS.clearing);
-  if (order.status === "unpaid")
+  if (order.status === "unpaid" || isBilled(order))
     return h("span", { class: "badge warn dot" }, gettext("Awaiting payment"));
   if (order.status === "cancelled" && !isReturned(order))
     return h(
@@ -110,8 +111,10 @@ export function orderHistory(order) {
   const placement = { at: order.placed_at, label: pgettext("order status", "Ordered"), note: null };
   // A change that was not mailed is no news to the customer.
   const shown = (order.changes ?? []).filter((change) => !change.unmailed);
+  const reminders = remindersOf(order);
   const changes = shown.map((change) => {
     const { at, by, what, note } = change;
+    if (reminders.includes(change)) return { at, label: gettext("Payment reminder sent"), note };
     if (what === "delayed") {
       const day = change.ships_on ?? change.preorder_date;
       const label = interpolate(gettext("New date: %(date)s"), { date: formatIsoDate(day) });

@@ -4,8 +4,9 @@ import { ALIAS_PREFIX } from "../../../generated/constants.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { h, icon } from "../../lib/dom.js";
 import { formatDeadline, formatMoney } from "../../lib/format.js";
-import { gettext, interpolate, interpolateNodes } from "../../lib/i18n.js";
-import { exchangeNote, paymentReference } from "../../lib/invoice.js";
+import { gettext, interpolate, interpolateNodes, ngettext } from "../../lib/i18n.js";
+import { exchangeNote, formatDay, paymentReference } from "../../lib/invoice.js";
+import { isOverdue } from "../../lib/invoice_terms.js";
 import { isIban, isOwnMethod } from "../../lib/own_method.js";
 import { qrCode } from "../../lib/qr_code.js";
 import { linkButton } from "../components.js";
@@ -110,6 +111,35 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
     button,
     ownerButtons,
   );
+}
+
+/** Create the panel of an order that is owed on invoice. Nothing happens to it at its due date. */
+export function invoicePanel(order, settings) {
+  const [details] = otherInstructions(order, settings);
+  const updateNote = gettext("This page will show your payment once the shop has confirmed it.");
+  return panel(
+    "to-pay",
+    isOverdue(order) ? "warn" : "",
+    "clock",
+    interpolate(gettext("%(total)s to pay"), { total: formatMoney(order.total, order) }),
+    [h("p", {}, dueText(order, settings)), details, h("p", { class: "small muted" }, updateNote)],
+  );
+}
+
+function dueText(order, settings) {
+  const { due_at: dueAt, invoice_days: days } = order;
+  if (!dueAt) {
+    const term = ngettext(
+      "Payment is due within %(days)s day of the invoice date.",
+      "Payment is due within %(days)s days of the invoice date.",
+      days,
+    );
+    return interpolate(term, { days });
+  }
+  const text = isOverdue(order)
+    ? gettext("Payment was due on %(date)s.")
+    : gettext("Payment is due by %(date)s.");
+  return interpolate(text, { date: formatDay(dueAt, settings) });
 }
 
 /** Create the panel that replaces the request to pay, once the customer has withdrawn. */

@@ -17,7 +17,8 @@ export function orderProgress(order) {
   if (status !== "placed" && !isUnpaid) return null;
   if (isReturned(order) || order.refunding || order.staff_entry?.handed_over) return null;
 
-  const isPaidFirst = isUnpaid || (payment && method?.id !== "on_delivery");
+  const isPaidLater = method?.id === "on_delivery" || order.invoice_days;
+  const isPaidFirst = isUnpaid || (payment && !isPaidLater);
   const steps = [
     { label: pgettext("order status", "Ordered"), isDone: true },
     ...(isPaidFirst ? [{ label: changeLabel(order, "paid"), isDone: !isUnpaid }] : []),

@@ -4,6 +4,7 @@ import { h } from "../../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
 import { customerLines, labelledValues, paymentMethodName } from "../../lib/invoice.js";
+import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { trackingLink } from "../../lib/tracking_links.js";
 import { personalText } from "../cart/line_texts.js";
 import { totalRows } from "../cart/totals.js";
@@ -18,6 +19,7 @@ import { isDueOnDelivery, statusBadge } from "./order_labels.js";
  */
 export function receipt(order, settings, products, dates, isWithdrawn) {
   const isDue = isDueOnDelivery(order);
+  const isReceipt = order.status === "placed" && !isDue && !isOwedOnInvoice(order);
   const total = formatMoney(order.total, order);
   return h(
     "div",
@@ -28,11 +30,7 @@ export function receipt(order, settings, products, dates, isWithdrawn) {
       h(
         "div",
         {},
-        h(
-          "h2",
-          { id: "order-details" },
-          order.status === "placed" && !isDue ? gettext("Receipt") : gettext("Order summary"),
-        ),
+        h("h2", { id: "order-details" }, isReceipt ? gettext("Receipt") : gettext("Order summary")),
         h(
           "p",
           { class: "small muted" },
@@ -143,8 +141,8 @@ function deliveryDetails(order, settings, dates) {
   const { shipping_method: shipping, payment_method: payment } = order;
   const described = (title, text) => [title, text && h("span", { class: "muted" }, `\n${text}`)];
   const time = shipping && deliveryTime(order, dates);
-  // While an order is unpaid, the panel above it has the payment instructions.
-  const isDue = order.status === "placed" && !order.payment;
+  // While an order is unpaid or owed on invoice, the panel above it has the payment instructions.
+  const isDue = order.status === "placed" && !order.payment && !order.invoice_days;
   const details = [
     (name || address) && [addressLabel(order), customerLines(order)],
     order.billing_address && [gettext("Billing address"), billingLines(order)],

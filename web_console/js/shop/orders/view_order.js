@@ -8,6 +8,7 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatDateTime } from "../../lib/format.js";
 import { gettext, pgettext } from "../../lib/i18n.js";
 import { testPaymentNote } from "../../lib/invoice.js";
+import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { sleep } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { withRetry } from "../accounts/session.js";
@@ -27,6 +28,7 @@ import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_label
 import { orderLoader, pollDelay } from "./order_loader.js";
 import {
   cancellationPanel,
+  invoicePanel,
   paymentPanel,
   relatedOrdersNotice,
   thankYouPanel,
@@ -197,6 +199,8 @@ export function orderView(shop) {
       if (isWithdrawn()) return withdrawnPanel(ownerButtons);
       return paymentPanel(order, { settings, cardPayment, timeLeft, ownerButtons });
     }
+    if (isOwedOnInvoice(order))
+      return isWithdrawn() ? withdrawnPanel() : invoicePanel(order, settings);
     if (order.status === "cancelled")
       return cancellationPanel(order, actionButton(gettext("Order again"), "primary", reorder));
     const isNew = order.status === "placed" && thankedOrderId === order.id;
