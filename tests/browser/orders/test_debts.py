@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
+from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
 from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import open_order, private_link
@@ -30,6 +30,7 @@ def shop(shop_folders):
 @pytest.fixture
 def browsers(chromium, shop):
     with open_browsers(chromium, shop.cluster) as browsers:
+        browsers.allow_errors("409")
         yield browsers
 
 
@@ -61,45 +62,39 @@ def total(order):
 
 
 def debt(order):
-    return f"Not paid yet: {total(order)} for order {order['number']}."
+    return f"This customer still owes you {total(order)} for order {order['number']}."
 
 
-def open_erasure(page):
+def erase(page, email=None):
     page.get_by_role("button", name="Erase data").click()
-    return dialog(page, "Erase the data")
+    modal = dialog(page, "Erase the data")
+    if email:
+        modal.get_by_label("Type the email address").fill(email)
+    modal.get_by_role("button", name="Erase data").click()
+    return modal
 
 
-def open_deletion(page):
-    in_more_menu(page, "Delete account …").click()
-    return dialog(page, "Delete the account")
-
-
-def test_erasure_names_only_the_unpaid_orders_that_it_covers(browsers, shop):
+def test_a_refused_erasure_tells_debts_from_other_open_orders(browsers, shop):
     email = "guest@example.org"
     pay(shop, ship_to_guest(shop, email))
-    of_account = ship_to_account(shop, shop.create_account(), email)
-    ship_to_guest(shop, "other@example.org")
-    unshipped = {
-        **ON_DELIVERY,
-        "lines": [LAMP],
-        "contact": {"name": "Ann", "email": email},
-    }
-    shop.operator.call("create_order", unshipped)
+    contact = {"name": "Ann", "email": email}
+    arguments = {**ON_DELIVERY, "lines": [LAMP], "contact": contact}
+    unshipped = shop.operator.call("create_order", arguments)
     order = ship_to_guest(shop, email)
     page = open_order(browsers, shop, order)
     page.get_by_role("link", name="View customer").click()
+    expect(page.get_by_role("heading", level=1)).not_to_contain_text("Order")
 
-    modal = open_erasure(page)
-    expect(modal.get_by_text(debt(of_account))).to_be_hidden()
-    modal.get_by_role("checkbox").check()
-    expect(modal.get_by_text(debt(of_account))).to_be_visible()
-    expect(modal.get_by_text(debt(order))).to_be_visible()
+    modal = erase(page, email)
+
+    expect(modal).to_contain_text(f"Still open: order {unshipped['number']}.")
+    expect(modal).to_contain_text(debt(order))
 
 
 def test_erasing_an_order_without_an_email_address_names_its_debt(browsers, shop):
     order = ship_to_guest(shop, None)
 
-    expect(open_erasure(open_order(browsers, shop, order))).to_contain_text(debt(order))
+    expect(erase(open_order(browsers, shop, order))).to_contain_text(debt(order))
 
 
 def test_deleting_an_account_names_its_debt(browsers, shop):
@@ -107,17 +102,12 @@ def test_deleting_an_account_names_its_debt(browsers, shop):
     order = ship_to_account(shop, user, "account@example.org")
     page = open_page(browsers, shop, f"people/{user}")
 
-    expect(open_deletion(page)).to_contain_text(debt(order))
+    in_more_menu(page, "Delete account …").click()
+    modal = dialog(page, "Delete the account")
+    modal.get_by_label(f"Type {user}").fill(user)
+    modal.get_by_role("button", name="Delete account").click()
 
-
-def test_staff_who_cannot_see_orders_are_told_to_check_for_debts(browsers, shop):
-    staff = shop.create_account()
-    shop.operator.call("put_staff", {"user": staff, "rights": ["customers"]})
-    page = browsers.page()
-    log_in(page, staff)
-    page.goto(f"/operator#people/{shop.create_account()}")
-
-    expect(open_deletion(page)).to_contain_text("may still owe you money")
+    expect(modal).to_contain_text(debt(order))
 
 
 def test_an_order_has_a_receipt_only_once_it_is_paid(browsers, shop):

@@ -24,6 +24,7 @@ export class TodoCard {
   #settings = h("div", {});
   #held = h("div", {});
   #owed = h("div", {});
+  #overdue = h("div", {});
 
   /**
    * @param {import("./widgets/shop.js").Shop} shop
@@ -52,6 +53,7 @@ export class TodoCard {
       this.notices.map(({ element }) => element),
       this.preorders.element,
       this.#settings,
+      this.#overdue,
       this.#owed,
       this.#held,
       setupGuide,
@@ -61,7 +63,8 @@ export class TodoCard {
 
   /** Refresh the rows about orders, emails and reviews. */
   load() {
-    return Promise.all([this.#loadHeldOrders(), ...this.notices.map((each) => each.load())]);
+    const notices = this.notices.map((each) => each.load());
+    return Promise.all([this.#loadHeldOrders(), this.#loadOverdueInvoices(), ...notices]);
   }
 
   /** Refresh the rows about settings. */
@@ -93,6 +96,12 @@ export class TodoCard {
     if (!rows.isEqualNode(this.#owed)) setChildren(this.#owed, ...rows.children);
   }
 
+  async #loadOverdueInvoices() {
+    const counts = await attempt(() => api("GET", "/order-counts"));
+    const rows = h("div", {}, counts?.overdue ? overdueRow(counts.overdue) : null);
+    if (!rows.isEqualNode(this.#overdue)) setChildren(this.#overdue, ...rows.children);
+  }
+
   async #loadHeldOrders() {
     const page = await attempt(findHeldOrders);
     const rows = h("div", {}, page && [consentRow(page.orders), heldRows(page)]);
@@ -108,6 +117,16 @@ function owedRow(/** @type {number} */ count) {
     text: "Mark an order as paid once you have the money that was due on delivery.",
     label: "View orders",
     href: "#orders?show=owed",
+  });
+}
+
+function overdueRow(/** @type {number} */ count) {
+  const atLeast = count >= ORDERS_COUNTED_MAX ? "At least " : "";
+  return todoRow({
+    title: `${atLeast}${plural(count, "invoice")} overdue`,
+    text: "Check your bank statement. Then mark each order as paid, or send a reminder.",
+    label: "View overdue orders",
+    href: "#orders?show=overdue",
   });
 }
 

@@ -85,7 +85,7 @@ export function errorText(error, byCode = {}) {
   if (code === "too_large" && details.most !== undefined) return unpaidLimitText(details);
   if (code === "conflict" && details.orders !== undefined)
     return gettext(
-      "This account has open orders. It can be deleted once they have been shipped or cancelled and any refunds have been paid.",
+      "This account has open orders. It can be deleted once they are shipped and paid for, or cancelled and refunded.",
     );
   const text = declineText(error) ?? byCode[code] ?? BY_CODE[code];
   if (text !== undefined) return text;

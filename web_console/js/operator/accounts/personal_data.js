@@ -1,14 +1,13 @@
 // @ts-check
 // The dialogs in which staff download and erase the data that belongs to an email address.
 
-import { ApiError, api } from "../../lib/api.js";
+import { api } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { isolateText } from "../../lib/format.js";
 import { EMAIL_INPUT } from "../../lib/input.js";
 import { buttonPair, loadAccountData, loadData, saveData } from "../orders/data_files.js";
-import { loadDebtWarning } from "../orders/debt_warning.js";
-import { getOrder } from "../orders/order_api.js";
-import { isGuest, listOrders } from "../orders/order_labels.js";
+import { nameOpenOrders } from "../orders/erasure_refusal.js";
+import { isGuest } from "../orders/order_labels.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { Submission } from "../widgets/requests.js";
@@ -114,7 +113,7 @@ function confirmDownload(/** @type {Person} */ person) {
  * @param {Person} person
  * @param {(report: HTMLElement) => void} onErased
  */
-async function confirmErasure(person, onErased) {
+function confirmErasure(person, onErased) {
   const { email } = person;
   const erasure = new Erasure(person);
   const progress = h("div", { role: "status" });
@@ -125,7 +124,6 @@ async function confirmErasure(person, onErased) {
   });
   openFormDialog({
     title: `Erase the data of ${isolateText(email)}?`,
-    notice: await loadDebtWarnings(person),
     description: "This cannot be undone.",
     fields: [typed],
     content: [
@@ -165,19 +163,6 @@ function listEffects(/** @type {Person} */ person) {
   ];
   const items = effects.map((text) => text && h("li", {}, text));
   return h("ul", { class: "stack-s muted" }, items);
-}
-
-/** Resolve to the warnings about debts. An account's is shown while its box is ticked. */
-function loadDebtWarnings(/** @type {Person} */ { email, guests, accounts }) {
-  const ofAccounts = accounts.map(async ({ name, input }) => {
-    const warning = await loadDebtWarning({ user: name });
-    if (!warning) return null;
-    const element = h("div", { hidden: !input.checked }, warning);
-    input.addEventListener("change", () => element.toggleAttribute("hidden", !input.checked));
-    return element;
-  });
-  const ofGuests = loadDebtWarning({ buyer: email }, ({ user }) => guests.includes(user ?? ""));
-  return Promise.all([ofGuests, ...ofAccounts]);
 }
 
 /** Erases the guests' orders and then each ticked account, and remembers what is gone. */
@@ -230,18 +215,4 @@ class Erasure {
 
 function nameAccount(/** @type {string} */ user) {
   return `the account ${isolateText(user)} with the personal data in its orders`;
-}
-
-/**
- * Throw an erasure's error again, with the numbers of any open orders that have caused it.
- *
- * @param {ApiError} error
- * @returns {Promise<never>}
- */
-async function nameOpenOrders(error) {
-  /** @type {string[] | undefined} */
-  const ids = error.details?.orders;
-  if (!ids) throw error;
-  const open = await Promise.all(ids.map((id) => getOrder(id).catch(() => ({ id }))));
-  throw new ApiError(error.code, `${error.message} Still open: ${listOrders(open)}.`);
 }

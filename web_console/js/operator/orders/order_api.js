@@ -73,6 +73,8 @@ export async function countOrders(account) {
     "on-hold": counts.on_hold,
     unpaid: counts.unpaid,
     owed: counts.owed_on_delivery,
+    "on-invoice": counts.owed_on_invoice,
+    overdue: counts.overdue,
   };
 }
 

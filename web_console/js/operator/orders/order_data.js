@@ -7,9 +7,9 @@ import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { buttonPair, loadData, saveData } from "./data_files.js";
-import { debtWarning } from "./debt_warning.js";
+import { nameOpenOrders } from "./erasure_refusal.js";
 import { copiesNotice } from "./order_copies.js";
-import { awaitsPaymentOnDelivery, isGuest, orderName } from "./order_labels.js";
+import { isGuest, orderName } from "./order_labels.js";
 
 /**
  * Create the buttons, or none if the data is gone or belongs to a buyer's or an account's page.
@@ -37,7 +37,6 @@ export function orderDataButtons(order, account, onErased) {
       send: () => loadData(`${path}/export`, {}),
       done: (data) => saveData(data, `order-${name}`),
     });
-  const isOwed = awaitsPaymentOnDelivery(order) && Boolean(order.total);
   const erase = () =>
     openFormDialog({
       title: `Erase the data of order ${name}?`,
@@ -46,11 +45,11 @@ export function orderDataButtons(order, account, onErased) {
         "typed payment reference are removed from this order, but not from the customer's other " +
         "orders. Its product reviews are erased too, within a minute. Invoices and withdrawals " +
         "keep the customer's details for as long as you must keep them.",
-      notice: [isOwed && debtWarning([order]), relatedOrdersWarning(order)],
+      notice: relatedOrdersWarning(order),
       confirmLabel: "Erase data",
       danger: true,
       cancelLabel: "Keep data",
-      send: () => api("POST", `${path}/erase`, { body: {} }),
+      send: () => api("POST", `${path}/erase`, { body: {} }).catch(nameOpenOrders),
       done: () => {
         toast(`The data of order ${name} was erased.`);
         onErased();

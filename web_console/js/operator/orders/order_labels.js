@@ -17,10 +17,15 @@ export const FILTERS = {
   "on-hold": ["On hold", { on_hold: true }],
   unpaid: ["Unpaid", { status: "unpaid" }],
   owed: ["Pays on delivery", { owed_on_delivery: true }],
+  "on-invoice": ["On invoice", { owed_on_invoice: true }],
+  overdue: ["Overdue", { overdue: true }],
   shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
   cancelled: ["Cancelled", { status: "cancelled" }],
   all: ["All", {}],
 };
+
+/** The filters that many shops never need. They get a tab once they have orders. */
+export const RARE_FILTERS = ["on-invoice", "overdue"];
 
 const DELIVERY_LABELS = {
   open: ["To pack", "accent"],

@@ -17,7 +17,7 @@ import { openWithdrawalsNotice } from "../withdrawals/withdrawals.js";
 import { countOrders, findAllOrders, findOrders } from "./order_api.js";
 import { UnsettledExchanges } from "./order_copies.js";
 import { exportOrders } from "./order_export.js";
-import { FILTERS } from "./order_labels.js";
+import { FILTERS, RARE_FILTERS } from "./order_labels.js";
 import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
 import { OrderSelection, printButton } from "./order_selection.js";
@@ -75,7 +75,7 @@ export class Orders {
     this.unmatched = new UnmatchedPayments(shop, account, () => this.#loadCounts());
     this.pages = new OrderPages();
     const filters = Object.entries(FILTERS).map(([name, [label]]) => [name, label]);
-    this.tabs = new FilterTabs("Filter orders", filters);
+    this.tabs = new FilterTabs("Filter orders", filters, RARE_FILTERS);
     const hint = PHONE.matches ? "Search orders" : "Number, name, email, SKU or tracking";
     this.search = searchField(hint, () => {
       clearTimeout(this.#searchTimer);

@@ -9,11 +9,16 @@ export class FilterTabs {
   /**
    * @param {string} label the name that screen readers give the group
    * @param {[name: string, title: string][]} filters
+   * @param {string[]} [rare] the names of the tabs that stay hidden until they have entries
    */
-  constructor(label, filters) {
+  constructor(label, filters, rare = []) {
     this.tabs = filters.map(([name, title]) => {
       const count = h("span", { class: "count" });
-      return { name, count, link: h("a", { "data-show": name }, title, " ", count) };
+      return {
+        name,
+        count,
+        link: h("a", { "data-show": name, hidden: rare.includes(name) }, title, " ", count),
+      };
     });
     const links = this.tabs.map(({ link }) => link);
     this.element = h("div", { class: "filter-tabs", role: "group", "aria-label": label }, links);
@@ -28,6 +33,7 @@ export class FilterTabs {
     for (const { name, link } of this.tabs) {
       link.href = urlOf(name);
       setAttribute(link, "aria-current", name === current && "true");
+      if (name === current) link.hidden = false;
     }
     this.#scrollToCurrent();
   }
@@ -42,9 +48,10 @@ export class FilterTabs {
   /** @param {Record<string, number | null>} counts by name. A missing count or 0 is not shown. */
   showCounts(counts) {
     const width = this.element.scrollWidth;
-    for (const { name, count } of this.tabs) {
+    for (const { name, count, link } of this.tabs) {
       const number = counts[name] ?? 0;
       setText(count, number > COUNT_SHOWN_MAX ? `${COUNT_SHOWN_MAX}+` : String(number || ""));
+      if (number > 0) link.hidden = false;
     }
     if (this.element.scrollWidth !== width) this.#scrollToCurrent();
   }
