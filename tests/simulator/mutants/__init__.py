@@ -18,6 +18,7 @@ product has no switch for it. Read in this order::
     copies.py       mutants of copies, successors, exchanges and staff's discounts
     swaps.py        mutants of swaps, and of the units that exchanges restock
     preorders.py    mutants of pre-orders and personal texts
+    products.py     mutants of drops, choices, and the sales that follow a product
     withdrawals.py  mutants of the acknowledgement of withdrawals
     product_reviews.py  mutants of product reviews and the requests for them
     shipping_holds.py  mutants of the holds that keep orders from being shipped
@@ -33,6 +34,7 @@ product has no switch for it. Read in this order::
     copy_scripts.py  the same, for copies, successors and exchanges
     swap_scripts.py  the same, for swaps
     hold_scripts.py  the same, for shipping holds
+    product_scripts.py  the same, for drops, choices and regrouping
     opening_scripts.py  the same, for a group's first upgrade
     plans.py        each mutant's fault profile, expected checks and search budget
     search.py       runs a profile with one seed after another until a mutant is caught

@@ -20,6 +20,7 @@ from tests.simulator.mutants import (
     copy_scripts,
     hold_scripts,
     opening_scripts,
+    product_scripts,
     scripts,
     shard_scripts,
     staff_scripts,
@@ -195,6 +196,9 @@ PROFILES: dict[str, Profile] = {
     "waiting pre-order": scripted(
         staff_scripts.leave_preorder_waiting, books=True, **MARKET
     ),
+    "early checkout": scripted(product_scripts.buy_before_drop, sizes=SINGLE),
+    "removed choice": scripted(product_scripts.buy_removed_choice, sizes=SINGLE),
+    "renamed group": scripted(product_scripts.buy_after_regrouping, sizes=SINGLE),
     "two exchanges": scripted(copy_scripts.exchange_twice, **MARKET),
     "interrupted swap": scripted(swap_scripts.swap_amid_failover, users=0),
     "cancelled swap": scripted(swap_scripts.cancel_after_swap, **MARKET),
@@ -493,4 +497,7 @@ PLANS = {
     "M563": Plan("cancelled original", "S7"),
     "M580": Plan("visitors", "V1"),
     "M581": Plan("visitors", "V2"),
+    "M600": Plan("early checkout", "S7"),
+    "M601": Plan("removed choice", "P11"),
+    "M602": Plan("renamed group", "C1 C2"),
 }
