@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
-from contextlib import closing
+from collections.abc import Iterator, Mapping
+from contextlib import closing, contextmanager
 from http.client import HTTPConnection
 from typing import Any, Final
 
 from playwright.sync_api import Page, expect
 
-from tests.browser.browsers import ShopHelper
+from tests.browser.browsers import UNREPLICATED, ShopHelper
+from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
+from tests.system.surroundings import ShopFolders
 
 BANK_ACCOUNT: Final = "Licht & Buch GmbH\nIBAN DE02 1203 0000 0000 2020 51"
 OPENING_HOURS: Final = "Torstraße 12, Berlin. Monday to Friday, 10:00 to 18:00."
@@ -117,6 +119,21 @@ def set_up(shop: ShopHelper, settings: Mapping[str, Any]) -> None:
     shop.put_item("BOOK", "A history of light", 2000, 50, tax_class="reduced")
     shop.put_item("COURSE", "Online course", 11900, 50, requires_shipping=False)
     shop.operator.call("put_discount", {"code": "WELCOME", "percent": "10"})
+
+
+@contextmanager
+def run_own_shop(
+    folders: ShopFolders, name: str, settings: Mapping[str, Any] = GERMANY
+) -> Iterator[ShopHelper]:
+    """Run an unreplicated shop that :func:`set_up` has prepared."""
+    folder = folders.mktemp(name) / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        cluster.wait_until_upgraded()
+        with cluster.operator() as operator:
+            shop = ShopHelper(cluster, operator)
+            set_up(shop, settings)
+            yield shop
 
 
 def open_guest_checkout(page: Page, cart: Mapping[str, int]) -> Page:

@@ -1,4 +1,5 @@
 """A roastery offers grinds, from the product form to the packing slip."""
+# ruff: noqa: F811
 
 import re
 
@@ -7,24 +8,19 @@ from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import (
-    UNREPLICATED,
-    ShopHelper,
     expect_to_fit,
-    open_browsers,
     violations,
 )
-from tests.browser.german_shop import card, confirm
+from tests.browser.german_shop import browsers, card, confirm  # noqa: F401
 from tests.browser.operator_page import dialog, open_page, save_item, stored
 from tests.browser.order_pages import click_action, fetch_order, open_order
 from tests.browser.shops import (
     BERLIN,
     EMAIL,
-    GERMANY,
     fill_address,
-    set_up,
+    run_own_shop,
     shown_order,
 )
-from tests.system.clusters import temporary_cluster
 
 GRINDS = ["Whole", "Filter", "<b>Fine"]
 GRIND = {"label": "Grind", "required": True, "choices": GRINDS}
@@ -33,20 +29,8 @@ MANY = [f"Level {n}" for n in range(7)]
 
 @pytest.fixture(scope="module")
 def shop(shop_folders):
-    folder = shop_folders.mktemp("choices") / "cluster"
-    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
-        cluster.start_all()
-        cluster.wait_until_upgraded()
-        with cluster.operator() as operator:
-            shop = ShopHelper(cluster, operator)
-            set_up(shop, GERMANY)
-            yield shop
-
-
-@pytest.fixture
-def browsers(chromium, shop):
-    with open_browsers(chromium, shop.cluster) as browsers:
-        yield browsers
+    with run_own_shop(shop_folders, "choices") as shop:
+        yield shop
 
 
 def click(parent, name):

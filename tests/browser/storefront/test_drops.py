@@ -1,4 +1,5 @@
 """Waiting pages open by themselves, and without any request."""
+# ruff: noqa: F811
 
 from __future__ import annotations
 
@@ -9,26 +10,24 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 
 import pytest
-from playwright.sync_api import Browser, Page, expect
+from playwright.sync_api import Page, expect
 
 from tests.browser.browsers import (
-    UNREPLICATED,
     Browsers,
     ShopHelper,
     expect_to_fit,
-    open_browsers,
     violations,
 )
+from tests.browser.german_shop import browsers  # noqa: F401
 from tests.browser.shops import (
     BERLIN,
     GERMANY,
     change_settings,
     fill_address,
     open_guest_checkout,
-    set_up,
+    run_own_shop,
     shown_order,
 )
-from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.surroundings import ShopFolders
 
@@ -47,17 +46,12 @@ WITHOUT_SPREAD = "Math.random = () => 0"
 
 @pytest.fixture(scope="module")
 def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
-    folder = shop_folders.mktemp("drops") / "cluster"
-    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
-        cluster.start_all()
-        cluster.wait_until_upgraded()
-        with cluster.operator() as operator:
-            shop = ShopHelper(cluster, operator)
-            set_up(shop, {**GERMANY, "timezone": "Europe/Berlin"})
-            shop.put_item("VASE", "Vase", 9000, 30)
-            for size in "SM":
-                shop.put_item(f"CAP-{size}", "Cap", group="Cap", options={"Size": size})
-            yield shop
+    settings = {**GERMANY, "timezone": "Europe/Berlin"}
+    with run_own_shop(shop_folders, "drops", settings) as shop:
+        shop.put_item("VASE", "Vase", 9000, 30)
+        for size in "SM":
+            shop.put_item(f"CAP-{size}", "Cap", group="Cap", options={"Size": size})
+        yield shop
 
 
 @pytest.fixture
@@ -65,12 +59,6 @@ def shop(own_shop: ShopHelper) -> ShopHelper:
     change_settings(own_shop, {"closed": False})
     schedule(own_shop, FRIDAY)
     return own_shop
-
-
-@pytest.fixture
-def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
-    with open_browsers(chromium, shop.cluster) as browsers:
-        yield browsers
 
 
 def schedule(shop: ShopHelper, moment: int) -> None:
