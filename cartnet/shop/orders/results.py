@@ -302,12 +302,16 @@ class UnitCount(msgspec.Struct, frozen=True):
     :ivar owed: The units that came back in an exchange that has been undone. They can
         be refunded, or exchanged again.
     :ivar exchanged: The units that came back in the other exchanges.
+    :ivar uncertain: How many units the customer may have beyond ``sold``. A refund from
+        before 0.14.0 did not record whether it was for exchanged units. They are never
+        restocked, so check the stock if they come back.
     """
 
     item: str
     sold: int
     owed: int
     exchanged: tuple[ExchangedUnits, ...]
+    uncertain: int
 
 
 HoldLevel = Literal["blocked", "manual", "warning"]

@@ -160,6 +160,7 @@ class UnitCounts:
     def to_response(self) -> tuple[UnitCount, ...]:
         """Return the counts of each item that is not wholly refunded."""
         standing = [each for each in self.exchanges if not each.is_undone]
+        ambiguous = self._count_ambiguous(standing)
         counts = []
         for item, left in unrefunded_units(self.order).items():
             exchanged = [
@@ -175,8 +176,23 @@ class UnitCounts:
                 if each.units[item]
             ]
             sold, owed = self.sold[item], self.owed[item]
-            counts.append(UnitCount(item, sold, owed, tuple(exchanged)))
+            uncertain = min(ambiguous[item], max(0, left - sold - owed))
+            counts.append(UnitCount(item, sold, owed, tuple(exchanged), uncertain))
         return tuple(counts)
+
+    def _count_ambiguous(self, exchanges: Iterable[Exchange]) -> Counter[str]:
+        """Return the exchanged units that a refund without a plan may have been for."""
+        refunds = {
+            int(refund.id): units_by_item(refund.lines)
+            for refund in self.order.refunds
+            if refund.id not in self._plans and refund.id != history.CANCELLATION
+        }
+        ambiguous = Counter[str]()
+        for each in exchanges:
+            later = {i: it for i, it in refunds.items() if i > each.row.log_index}
+            ambiguous += _settle(later, each.units)
+            refunds |= later
+        return ambiguous
 
     def _find_exchanges(self) -> Iterator[Exchange]:
         lines = {refund.id: refund.lines for refund in self.order.refunds}

@@ -489,6 +489,27 @@ def test_refunding_an_exchanged_unit_restocks_it_once(visit, shop):
     expect(page.get_by_role("dialog")).to_have_count(0)
 
 
+def test_refund_says_which_units_an_old_refund_keeps_out_of_stock(visit, shop):
+    original = ship(shop, caps=3)
+    free = exchange_by_api(shop, original, units=1)
+    lines = [{"item": "RED", "quantity": 1}]
+    damaged = {"order": original["id"], "lines": lines, "restock": False}
+    shop.operator.call("refund_order", damaged)
+    as_if_old = fetch_order(shop, original)
+    as_if_old["unit_counts"][0]["uncertain"] = 1
+    page = visit(original)
+    page.route(f"**/orders/{original['id']}", lambda it: it.fulfill(json=as_if_old))
+    page.reload()
+    refund = open_refund_dialog(page, original)
+
+    expect(refund).to_contain_text(re.compile("at most 1 . .?Red cap.? can go back"))
+    refund.get_by_label("Red cap", exact=True).fill("2")
+    confirm(refund, "Refund")
+
+    assert stocks(shop) == (19, 19)
+    assert fetch_order(shop, free)["status"] != "cancelled"
+
+
 def test_refunding_part_of_an_exchange_offers_to_take_back_its_goods(visit, shop):
     original = ship(shop)
     free = exchange_by_api(shop, original)

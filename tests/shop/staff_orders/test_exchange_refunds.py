@@ -285,6 +285,46 @@ def test_refund_from_before_an_exchange_settles_none_of_its_debt():
     shop.stop()
 
 
+def count_uncertain(shop, order):
+    [count] = reread(shop, order)["unit_counts"]
+    return count["uncertain"]
+
+
+def test_old_refund_beside_an_exchange_leaves_a_unit_uncertain():
+    """It was either for the exchanged mug, or for a damaged one."""
+    shop = Bookshop(version=versions.V14)
+    order = sell(shop)
+    exchange(shop, order, restock_returned=True)
+    shop.refund(order, lines=[MUG], restock=False)
+    upgrade(shop)
+
+    assert (counts(shop, order), count_uncertain(shop, order)) == ((1, 1, 0), 1)
+    shop.refund(order, lines=[MUG])
+    assert (counts(shop, order), count_uncertain(shop, order)) == ((0, 1, 0), 1)
+    shop.refund(order, lines=[MUG])
+    assert out(shop) == (1, 1)
+    shop.stop()
+
+
+@pytest.mark.parametrize("steps", ["RXU", "XUR", "URX", "XRCU"])
+def test_other_refunds_leave_no_unit_uncertain(steps):
+    """The steps are a refund, an exchange, its cancellation and the upgrade."""
+    shop = Bookshop(version=versions.V14)
+    order, free = sell(shop), None
+    for step in steps:
+        if step == "R":
+            shop.refund(order, lines=[MUG], restock=False)
+        elif step == "X":
+            free = exchange(shop, order, restock_returned=True)
+        elif step == "C":
+            cancel(shop, free)
+        else:
+            upgrade(shop)
+
+    assert count_uncertain(shop, order) == 0
+    shop.stop()
+
+
 def test_code_returns_once_the_inventory_is_upgraded_too():
     shop = Bookshop(version=versions.V14)
     shop.staff("put_discount", code="ONCE", percent="10", uses=1)

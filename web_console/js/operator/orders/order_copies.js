@@ -161,6 +161,20 @@ export function exchangeNotices(order, original = { id: order.staff_entry?.copie
   );
 }
 
+/** Create a warning if an old refund hides how many units the customer still has. */
+export function uncertainUnitsNotice(/** @type {Api.Order} */ { unit_counts: counts = [], lines }) {
+  const sold = counts
+    .filter(({ uncertain }) => uncertain > 0)
+    .map(({ item, sold }) => ({ item, quantity: sold }));
+  if (sold.length === 0) return null;
+  return warningNotice(
+    "Some items may not be restocked",
+    "An earlier refund did not record whether it was for items that came back in an exchange. " +
+      `So that none is restocked twice, at most ${listUnits(sold, lines)} can go back into stock. ` +
+      "If more come back, check their stock under Products.",
+  );
+}
+
 /** Create the notices about money outside an order's lines, for the dialog that refunds them. */
 export function otherMoneyNotices(/** @type {Api.Order} */ order) {
   const extra = (order.refunds ?? []).reduce((sum, refund) => sum + extraAmountOf(refund), 0);

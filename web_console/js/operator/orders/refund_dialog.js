@@ -6,7 +6,12 @@ import { parseAmount, parseInteger } from "../../lib/input.js";
 import { fieldRow } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { updateOrder } from "./order_api.js";
-import { areAllOwed, exchangeNotices, otherMoneyNotices } from "./order_copies.js";
+import {
+  areAllOwed,
+  exchangeNotices,
+  otherMoneyNotices,
+  uncertainUnitsNotice,
+} from "./order_copies.js";
 import { orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 import { RestockField } from "./restock_field.js";
@@ -39,7 +44,11 @@ export function openRefundDialog(order, notes, done, { units, original }) {
   const form = new RefundForm(order, units ?? []);
   openFormDialog({
     title: `Refund order ${orderName(order)}`,
-    notice: [exchangeNotices(order, original), otherMoneyNotices(order)],
+    notice: [
+      exchangeNotices(order, original),
+      uncertainUnitsNotice(order),
+      otherMoneyNotices(order),
+    ],
     fields: [...form.fields, ...notes],
     content: [form.element, notes.map(({ element }) => element), form.summary],
     confirmLabel: "Refund",
@@ -108,7 +117,7 @@ class RefundForm {
   #quantityFields(line) {
     const { name, item, quantity, paid } = line;
     const count = this.order.unit_counts?.find((each) => each.item === item);
-    const left = count ? Math.min(line.left, count.sold + count.owed) : line.left;
+    const left = count ? Math.min(line.left, count.sold + count.owed + count.uncertain) : line.left;
     const own = this.#quantityField({ line, most: left }, h("bdi", {}, name), [
       h("bdi", {}, item),
       ` · ${this.#money(paid)} paid for ${formatInteger(quantity)}`,

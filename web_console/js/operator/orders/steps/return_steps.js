@@ -10,7 +10,13 @@ import { openFormDialog, TextField } from "../../widgets/form_dialog.js";
 import { attempt } from "../../widgets/requests.js";
 import { openExchangeDialog } from "../exchanges/exchange_dialog.js";
 import { getOrder, updateOrder } from "../order_api.js";
-import { exchangeNotices, exchangeProblems, isInExchange, needsRefund } from "../order_copies.js";
+import {
+  exchangeNotices,
+  exchangeProblems,
+  isInExchange,
+  needsRefund,
+  uncertainUnitsNotice,
+} from "../order_copies.js";
 import { awaitsLaterPayment, orderName } from "../order_labels.js";
 import { Refundable } from "../refund_amounts.js";
 import { openRefundDialog, refundRoute } from "../refund_dialog.js";
@@ -138,7 +144,7 @@ async function cancel(order, done, options) {
   const finish = onSuccess(order, outcome, withSettlementOffer(order, done, options));
   openFormDialog({
     title,
-    notice: exchangeNotices(order, options.original),
+    notice: [exchangeNotices(order, options.original), uncertainUnitsNotice(order)],
     description: `This cannot be undone. ${describeCancellationRefund(order)}`,
     fields: [
       ...boxes,
