@@ -97,6 +97,7 @@ from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.rules import has_bought
 from cartnet.shop.orders.steps import machine as steps_machine
 from cartnet.shop.overview import calls as overview_calls
+from cartnet.shop.overview.handlers import OrderCountHandler
 from cartnet.shop.overview.routes import OverviewRoutes
 from cartnet.shop.pages import calls as pages_calls
 from cartnet.shop.pages import machine as pages_machine
@@ -538,6 +539,7 @@ FEATURES: Final = (
     Feature(
         "orders",
         overview_calls.CALLS,
+        in_shard=lambda s: OrderCountHandler(s.dispatcher),
         in_router=lambda r: OverviewRoutes(
             r.routes, r.tracker.cache, r.settings, r.environment
         ),

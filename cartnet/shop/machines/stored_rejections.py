@@ -41,6 +41,9 @@ _REWORDINGS: Final = {
         "That payment method is not available for this order. Choose one that the"
         " quote lists, or another shipping method."
     ),
+    r"An order that is handed over must be paid\.": (
+        "An order that is handed over must be paid, or be on invoice."
+    ),
     r"Nothing has to be paid back for this order\.": "No refund is due for this order.",
     r"The names of all items, .* too long together: (\d+) bytes of (\d+)\.": (
         r"The catalogue is too large: its names, categories and picture URLs would take"

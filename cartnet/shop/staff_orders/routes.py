@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, NoReturn
+from typing import TYPE_CHECKING, Final, NoReturn
 
 from msgspec.structs import replace
 
@@ -37,6 +37,11 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.cache import SettingsCache
     from cartnet.shop.settings.shop_currency import ShopCurrency
     from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy
+
+_NO_TRANSFER: Final = (
+    "An invoice is paid by bank transfer, which this shop does not offer. Add that"
+    " payment method in the settings."
+)
 
 
 class StaffOrderRoutes:
@@ -82,7 +87,14 @@ class StaffOrderRoutes:
         directory = forwarder.balancers
         home = await send(directory.call, call, resend=True, deadline=deadline)
         shard = await forwarder.shards.assigned(home.shard, deadline)
-        return await forwarder.forward_as_staff(replace(context, args=args), shard, by)
+        context = replace(context, args=args)
+        try:
+            return await forwarder.forward_as_staff(context, shard, by)
+        except ApiError as error:
+            reason = error.details.get("reason")
+            if args.invoice_days and reason == "payment_method_unavailable":
+                raise ApiError(error.code, _NO_TRANSFER, error.details) from None
+            raise
 
     async def _locate_account(self, user: str, deadline: float) -> tuple[str, str]:
         """Return a username's canonical form, and the name of its shard.

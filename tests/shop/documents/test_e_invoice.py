@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import date, timedelta
 from decimal import Decimal
 from random import Random
 
@@ -15,6 +16,9 @@ from cartnet.shop.documents.results import Buyer, Document, DocumentLine, RateTo
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.documents.samples import CREDIT_NOTE, INVOICE, SAMPLES, SELLER
 from tests.shop.documents.validators import needs_schematron, values, xml_problems
+from tests.shop.staff_orders.entries import PHONE_ORDER, enter
+
+IBAN = "DE02120300000000202051"
 
 UNTAXED = replace(
     INVOICE,
@@ -142,6 +146,31 @@ def test_the_credit_note_of_a_paid_swap_is_valid():
     assert xml_problems(note) == []
     wrong = note.replace(b"DuePayableAmount>0.00", b"DuePayableAmount>81.58")
     assert any("BR-CO-16" in each for each in xml_problems(wrong))
+
+
+def trade_order_xml():
+    """Return the XML of an unpaid order on invoice, and the day on which it is due."""
+    shop = Bookshop()
+    transfer = {"id": "bank_transfer", "days": 3, "instructions": f"Pay to {IBAN}."}
+    shop.change_settings(vat_id="DE 123 456 789", payment_methods=[transfer], iban=IBAN)
+    order = enter(shop, PHONE_ORDER, invoice_days=30)
+    shop.staff("mark_order", order=order["id"], delivery="shipped")
+    [invoice] = msgspec.convert(shop.documents(order), list[Document])
+    shop.stop()
+    return e_invoice(invoice), date.fromisoformat(invoice.date) + timedelta(30)
+
+
+def test_an_order_on_invoice_says_when_and_where_to_pay():
+    xml, due = trade_order_xml()
+    assert values(xml, "DueDateDateTime/DateTimeString") == [f"{due:%Y%m%d}"]
+    assert values(xml, "DuePayableAmount") == ["24.80"]
+    assert values(xml, "IBANID") == [IBAN]
+
+
+@needs_schematron
+@pytest.mark.full
+def test_the_invoice_of_an_order_on_invoice_is_valid():
+    assert xml_problems(trade_order_xml()[0]) == []
 
 
 def trade(shop, random):

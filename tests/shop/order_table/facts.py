@@ -19,6 +19,10 @@ def describe_order(order):
     yield f"total {money(order['total'])}"
     if order.get("held_by"):
         yield "on hold"
+    if "invoice_days" in order:
+        yield "on invoice"
+    if due_at := order.get("due_at"):
+        yield f"due after {(due_at - order['placed_at']) // 86_400} days"
     if payment := order.get("payment"):
         yield f"paid {money(payment['amount'])}"
         if "matched_by" in payment:

@@ -42,6 +42,19 @@ def counter_sale(shop):
     return shop.enter({"lines": [line]} | sale)
 
 
+@kind("on invoice")
+def on_invoice(shop):
+    return shop.enter(TWO_MUGS | BUYER, invoice_days=7)
+
+
+@kind("invoiced before shipping")
+def invoiced(shop):
+    """It is on invoice, and its payment term has started."""
+    order = on_invoice(shop)
+    shop.staff("issue_invoice", order=order)
+    return order
+
+
 @kind("copy")
 def copy(shop):
     original = plain(shop)

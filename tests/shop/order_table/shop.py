@@ -94,13 +94,14 @@ class TableShop(CardShop):
     def enter(self, arguments, **changes):
         """Enter an order as staff, and return its id. Anything due is paid later."""
         arguments = arguments | changes
-        if "paid" not in arguments and self.staff("quote_order", **arguments)["total"]:
+        has_terms = "paid" in arguments or "invoice_days" in arguments
+        if not has_terms and self.staff("quote_order", **arguments)["total"]:
             arguments["payment_method"] = self.method
         return self.staff("create_order", **arguments)["id"]
 
     def pay(self, order):
         """Let the buyer pay. The bank's program reports any payment but a card's."""
-        if self.method == "stripe":
+        if self.method == "stripe" and "invoice_days" not in self.get(order):
             page = self.ask("start_payment", **link(self, {"id": order}))["url"]
             self.payments[order] = self.account.pay(page)
             self.deliver()

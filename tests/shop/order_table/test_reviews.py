@@ -23,6 +23,8 @@ RESULTS = {
     "personal text": ("not_shipped", "stored", CONSENT),
     "discounted by staff": ("not_shipped", "stored", None),
     "counter sale": ("stored", "stored", None),
+    "on invoice": ("not_shipped", "stored", None),
+    "invoiced before shipping": ("not_shipped", "stored", None),
     "copy": ("not_shipped", "stored", None),
     "successor": ("not_shipped", "stored", None),
     "swapped": ("not_shipped", "stored", CONSENT),

@@ -1,0 +1,26 @@
+"""A shard's handler for the counts of its orders."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+from cartnet.shop.overview import queries
+from cartnet.shop.overview.calls import COUNT_ORDERS
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext, Response
+    from cartnet.shop.overview.results import OrderListCounts
+
+
+class OrderCountHandler:
+    """Counts by the shard's clock, by which a search finds the overdue orders too."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        dispatcher.serve(COUNT_ORDERS, self._count)
+
+    async def _count(self, context: RequestContext) -> Response[OrderListCounts]:
+        query = partial(queries.count_orders, now=self._dispatcher.store.now())
+        return await self._dispatcher.read_response(context, query)

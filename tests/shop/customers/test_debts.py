@@ -1,0 +1,90 @@
+"""A recent debt keeps an order open, so its debtor can still be reminded."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from tests.shop.books.bookshop import GERMANY, Bookshop
+from tests.shop.staff_orders.entries import PHONE_ORDER, cancel, enter, reread
+
+DAY = 86_400
+EMAIL = PHONE_ORDER["contact"]["email"]
+DEBTS = {
+    "on invoice": ({"invoice_days": 14}, 14),
+    "on delivery": ({"payment_method": "on_delivery"}, 0),
+}
+"""The arguments of each kind of debt, and the days from shipping to its due date."""
+
+
+@pytest.fixture
+def shop(request):
+    shop = Bookshop(version=getattr(request, "param", versions.NEWEST))
+    methods = [*GERMANY["payment_methods"], {"id": "on_delivery"}]
+    shop.change_settings(payment_methods=methods)
+    yield shop
+    shop.stop()
+
+
+def ship(shop, order):
+    return shop.staff("mark_order", order=order["id"], delivery="shipped")
+
+
+def is_erasable(shop, order, call="erase_guest", **args):
+    try:
+        shop.staff(call, **(args or {"email": EMAIL}))
+    except ApiError as error:
+        if error.details != {"orders": [order["id"]]}:
+            raise
+    return reread(shop, order)["user"] == "~"
+
+
+@pytest.mark.parametrize("debt", DEBTS)
+def test_debt_blocks_erasure_until_90_days_after_it_is_due(shop, debt):
+    terms, days = DEBTS[debt]
+    order = enter(shop, PHONE_ORDER | terms)
+    shop.skip(100 * DAY)
+    ship(shop, order)
+
+    shop.skip((days + 90) * DAY - 60)
+    assert not is_erasable(shop, order)
+    shop.skip(60)
+    assert is_erasable(shop, order)
+
+
+@pytest.mark.parametrize("debt", DEBTS)
+@pytest.mark.parametrize("end", [Bookshop.pay, cancel])
+def test_payment_or_cancellation_ends_a_debt(shop, debt, end):
+    shop.ask("create_account", username="eve", password="correct horse")
+    order = ship(shop, enter(shop, PHONE_ORDER | DEBTS[debt][0], user="eve"))
+    assert not is_erasable(shop, order, "delete_account", user="eve")
+
+    end(shop, order)
+
+    assert is_erasable(shop, order, "delete_account", user="eve")
+
+
+def test_test_order_is_no_debt(shop):
+    trial = shop.staff("create_trial_link")["trial"]
+    guest = shop.ask("create_guest")["session"]
+    order = ship(shop, shop.buy(guest, trial=trial, payment_method="on_delivery"))
+
+    assert is_erasable(shop, order, email="ada@example.com")
+
+
+@pytest.mark.parametrize("shop", [versions.V14], indirect=True)
+def test_previous_format_erases_a_debtor(shop):
+    order = ship(shop, enter(shop, PHONE_ORDER, payment_method="on_delivery"))
+
+    assert is_erasable(shop, order)
+
+
+def test_debt_follows_its_account_to_a_new_address(shop):
+    login = {"username": "eve", "password": "correct horse"}
+    shop.ask("create_account", email=EMAIL, **login)
+    order = ship(shop, enter(shop, PHONE_ORDER, invoice_days=14, user="eve"))
+
+    shop.staff("change_account", user="eve", email="eve@new.example")
+
+    assert reread(shop, order)["contact"]["email"] == "eve@new.example"
