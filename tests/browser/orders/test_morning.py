@@ -217,6 +217,18 @@ def test_only_open_debts_are_marked_as_paid(browsers, shop):
     assert reference(shop, cancelled) is None
 
 
+def test_invoices_are_marked_as_paid_before_and_after_shipping(browsers, shop):
+    packed, shipped = orders = [enter(shop, invoice_days=14) for _ in range(2)]
+    call(shop, "mark_order", shipped, delivery="shipped")
+    page = open_page(browsers, shop, "orders?show=all")
+    modal = open_payments(page, *orders)
+    call(shop, "mark_order", packed, delivery="packed")
+    button(modal, "Mark as paid").click()
+
+    expect(page.get_by_text("2 orders marked as paid.").first).to_be_visible()
+    assert all(reference(shop, order) for order in orders)
+
+
 def test_marking_as_paid_needs_the_right(browsers, shop):
     order, user = enter(shop), shop.create_account()
     shop.operator.call("put_staff", {"user": user, "rights": ["orders"]})
