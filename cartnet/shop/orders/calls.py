@@ -109,8 +109,10 @@ class FindOrders(Arguments, frozen=True):
 
     :ivar user: The customer's username.
     :ivar text: An order number, order id, invoice or credit note number, SKU, tracking
-        number or payment reference, or part of a name or address. A phone number is
-        found by its last seven digits.
+        number or payment reference, or words that are all in the name or address, in
+        any order. ``ue`` and ``ü`` match each other, and so do the other German
+        umlauts. After four words, the rest counts as one. A phone number is found by
+        its last seven digits.
     :ivar since: Selects the orders that were placed at or after this time.
     :ivar until: Selects the orders that were placed before this time.
     :ivar refund: Selects the cancelled orders whose whole payment is due to be

@@ -221,9 +221,10 @@ def with_part(typed: str) -> Sql:
 def _with_word(word: str) -> Sql:
     """Select the contacts that have a word, with its umlauts written in either way."""
     spelled = words.spell_out(word)
-    as_typed = _MENTIONS, [containing(normalise(word))]
+    forms = sorted({normalise(word), spelled})
+    by_forms = [(_MENTIONS, [containing(form)]) for form in forms]
     if not words.UMLAUT_E.search(spelled):
-        return as_typed
+        return join("OR", by_forms)
     # ``found_by`` has no accents, so only ``contact`` tells "Jörg" from "Jordan".
     letters = words.letters_spelled_in(spelled)
     contact = "REPLACE(" * len(letters) + "LOWER(contact)" + ", ?, ?)" * len(letters)
@@ -231,10 +232,9 @@ def _with_word(word: str) -> Sql:
         f"{contact} LIKE ? ESCAPE '~'",
         [*chain.from_iterable(letters), containing(spelled)],
     )
-    spellings = join("OR", [as_typed, (_MENTIONS, [containing(spelled)]), by_contact])
     # One cheap test, such as "mu%ller", rules out most orders for all spellings.
     roughly = _MENTIONS, [words.UMLAUT_E.sub("%", containing(spelled))]
-    return join("AND", [roughly, spellings])
+    return join("AND", [roughly, join("OR", [*by_forms, by_contact])])
 
 
 def whole_values(typed: str) -> list[Sql]:

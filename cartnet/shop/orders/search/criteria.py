@@ -20,7 +20,7 @@ class OrderFilter(msgspec.Struct, frozen=True):
 
     :ivar text: An order's number, id or transfer reference, a document's number, a SKU,
         a payment reference or any tracking number that the order has had; or part of a
-        username or of the contact details; or a phone number in any format.
+        username; or words of the contact details; or a phone number in any format.
     :ivar exact: Whether ``text`` must be a whole value, such as an email address.
     :ivar since: The earliest time of placement. ``until`` is the exclusive upper bound.
     :ivar refund: Whether to select only the orders whose whole payment is due to be
