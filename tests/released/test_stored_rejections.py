@@ -84,7 +84,7 @@ def test_logs_provoke_every_stored_rejection():
 
 @pytest.mark.quick
 def test_every_rewording_applies_to_a_stored_message():
-    reasons = ("region_missing", "payment_method_unavailable")
+    reasons = ("region_missing", "payment_method_unavailable", "payment_missing")
     newer = [Declined(reason).to_rejection().message for reason in reasons]
     newer.append(_RUNNING.message)
     reworded = {each for each in {*stored_messages(), *newer} if reword(each) != each}

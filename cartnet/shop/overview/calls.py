@@ -7,10 +7,8 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.annotations import Omittable
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Timestamp
@@ -54,12 +52,6 @@ class GetOverviewArgs(PeriodArgs, frozen=True):
     def __post_init__(self) -> None:
         if self.source_days is not None and self.source_days > self.days:
             raise ValueError("source_days must not be greater than days")
-
-
-class CountOrdersArgs(Arguments, frozen=True):
-    """Asks a shard for its numbers of orders at the wall-clock time ``now``."""
-
-    now: Annotated[Timestamp, Omittable(versions.V15)] = 0
 
 
 class SumSalesArgs(Arguments, frozen=True):
@@ -154,12 +146,11 @@ GET_ORDER_COUNTS: Final = Call(
 
 COUNT_ORDERS: Final = Call(
     "count_orders",
-    CountOrdersArgs,
+    NoArguments,
     "replica",
     response=OrderListCounts,
     is_read=True,
     group="shard",
-    query=lambda tables, args: queries.count_orders(tables, args.now),
 )
 
 COUNT_USERS: Final = Call(

@@ -150,8 +150,7 @@ class OverviewRoutes:
 
     async def _count_orders(self, shards: Iterable[ShardReader]) -> OrderListCounts:
         """Add up the shards' counts."""
-        call = calls.COUNT_ORDERS(now=int(self._environment.wall()))
-        counts = await gather(shard.ask(call) for shard in shards)
+        counts = await gather(shard.ask(calls.COUNT_ORDERS()) for shard in shards)
         rows = [msgspec.structs.asdict(each) for each in counts]
         totals = {
             name: min(sum(row[name] for row in rows), ORDERS_COUNTED_MAX)
