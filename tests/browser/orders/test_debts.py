@@ -30,7 +30,7 @@ def shop(shop_folders):
 @pytest.fixture
 def browsers(chromium, shop):
     with open_browsers(chromium, shop.cluster) as browsers:
-        browsers.allow_errors("409")
+        browsers.allow_error("409")
         yield browsers
 
 
