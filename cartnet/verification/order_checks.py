@@ -43,8 +43,31 @@ SUCCESSOR_CHECKS: Final = (
 )
 """The violations of guarantee P9. A promised payment need not have moved yet."""
 
+INVOICE_ORDER_CHECKS: Final = (
+    (
+        "is on invoice, but has had to wait for its payment",
+        "SELECT log_index FROM orders JOIN order_events ON order_index = log_index"
+        " WHERE invoice_days NOT NULL AND what = 'unpaid'",
+    ),
+    (
+        "is on invoice, but is listed as owed although it is paid, or the reverse",
+        "SELECT log_index FROM orders WHERE invoice_days NOT NULL AND status IS NULL"
+        " AND is_settled <> (log_index IN (SELECT log_index FROM payments))",
+    ),
+    (
+        "has an unpaid invoice that does not state its due date",
+        "SELECT DISTINCT order_index FROM documents JOIN orders o"
+        " ON o.log_index = order_index WHERE invoice_days NOT NULL"
+        " AND json_extract(content, '$.kind') = 'invoice'"
+        " AND json_extract(content, '$.paid_at') IS NULL"
+        " AND (json_extract(content, '$.pay_by') = due_at) IS NOT 1",
+    ),
+)
+"""The possible inconsistencies of an order on invoice."""
+
 _ORDER_CHECKS: Final = (
     *SUCCESSOR_CHECKS,
+    *INVOICE_ORDER_CHECKS,
     (
         "has a total that is not the sum of its lines and shipping",
         "SELECT log_index FROM orders o WHERE breakdown IS NULL"

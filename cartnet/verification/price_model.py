@@ -256,7 +256,8 @@ def price_order(
             weights[local.shipping_rate(item)] += item["price"] * quantity
         charges += zip(_spread(shipping, [*weights.values()]), weights, strict=True)
     gross, taxes = _apply_tax(charges, is_included=settings["prices_include_tax"])
-    if choice.get("handed_over") and sum(gross) and not choice.get("paid"):
+    has_terms = choice.get("paid") or choice.get("on_invoice")
+    if choice.get("handed_over") and sum(gross) and not has_terms:
         return {"payment_missing"}
     priced = [(gross[at], charges[at][1], off) for at, off in enumerate(discounts)]
     days = _delivery_days(method, lines)

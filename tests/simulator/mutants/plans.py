@@ -189,6 +189,7 @@ PROFILES: dict[str, Profile] = {
         staff_scripts.erase_while_indexing, sizes=SINGLE, users=0
     ),
     "welcome code": scripted(staff_scripts.reuse_welcome_code, sizes=SINGLE, users=0),
+    "on invoice": scripted(staff_scripts.sell_on_invoice, **MARKET),
     "twenty successors": scripted(copy_scripts.race_to_replace, users=0),
     "interrupted move": scripted(copy_scripts.kill_leader_before_move, users=0),
     "chain of successors": scripted(copy_scripts.replace_along_chain, **MARKET),
@@ -456,6 +457,8 @@ PLANS = {
     "M406": Plan("welcome code", "C9"),
     "M407": Plan("erased while indexing", "O6"),
     "M408": Plan("accountant", "O6"),
+    "M610": Plan("on invoice", "O14"),
+    "M611": Plan("on invoice", "O14"),
     "M420": Plan("rename during a sale", "C2"),
     "M421": Plan("marketer alone", "C2 C3"),
     "M430": Plan("starved partitions", "L1 bootstrap,"),

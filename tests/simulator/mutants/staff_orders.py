@@ -7,11 +7,12 @@ from typing import Any
 
 from msgspec.structs import replace as changed
 
+from cartnet.shop.customers import deletion
 from cartnet.shop.discounts import once
 from cartnet.shop.machines.machine import RuleTable
 from cartnet.shop.order_index import indexer
 from cartnet.shop.order_index.machine import IndexOrders
-from cartnet.shop.orders import invoicing
+from cartnet.shop.orders import fulfilment, invoicing
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import HoldRow, OrderRow
 from cartnet.shop.pricing import order_prices, quote
@@ -97,3 +98,16 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     query = indexer._BATCH.replace(indexer._REVISION, "changes + documents + 1")
     replace(indexer, "_BATCH", query)
+
+
+@mutant("M610", "shipping an invoiced order moves its due date")
+def _(replace: Replace) -> None:
+    def with_due_date(tables: Any, now: int, order: Any) -> Any:
+        return original(tables, now, changed(order, due_at=None))
+
+    original = replace(fulfilment, "with_due_date", with_due_date)
+
+
+@mutant("M611", "a customer is erased who owes money on invoice")
+def _(replace: Replace) -> None:
+    replace(deletion, "_IS_OWED", "? > ?")

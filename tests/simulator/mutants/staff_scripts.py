@@ -6,6 +6,7 @@ from typing import Any
 
 from cartnet.base import versions
 from cartnet.shop.order_index.indexer import read_batch
+from cartnet.verification.workload.choices import ADDRESSES
 from tests.simulator.profiles import NotReached, ScriptedRun
 
 MARKET_SALE = {
@@ -57,6 +58,25 @@ def erase_while_indexing(run: ScriptedRun) -> None:
         raise NotReached("an order that is not indexed")
     assert ask(run, "erase_guest", email="ann@example.org") == {"erased": 1}
     run.cluster.run_until_complete(shard.propose(command))
+
+
+def sell_on_invoice(run: ScriptedRun) -> None:
+    """An order is invoiced, and shipped a little later. Its debtor is not erased."""
+    open_market(run)
+    transfer = {"id": "bank_transfer", "days": 1, "instructions": "Account 1"}
+    settings = {"name": "Stall", "payment_methods": [transfer]}
+    ask(run, "change_settings", "settings", expected_version=0, **settings)
+    buyer = {"email": "ann@example.org"}
+    sale = {"lines": MARKET_SALE["lines"], "contact": buyer, "invoice_days": 14}
+    address = {"name": "Ann", "line1": "1 Main St", **ADDRESSES[0]}
+    order = ask(run, "create_order", "sale", **sale, address=address)["id"]
+    ask(run, "issue_invoice", "invoice", order=order)
+    clock = run.cluster.world.clock
+    later = clock.seconds() + 2
+    run.wait("two seconds have passed", lambda: clock.seconds() >= later)
+    ask(run, "mark_order", "shipment", order=order, delivery="shipped")
+    erasure = run.workload.operator.call("operator", "erase_guest", buyer)
+    run.cluster.run_until_complete(erasure)
 
 
 def reuse_welcome_code(run: ScriptedRun) -> None:

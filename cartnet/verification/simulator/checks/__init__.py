@@ -30,6 +30,7 @@ Read in this order::
     order_history.py    orders across shards, inventory and order feed
     money.py            totals, payments and Stripe's books (P1, P3, P4, P5)
     copies.py           copies, successors and exchanges (P9, P10)
+    on_invoice.py       due dates, and debts that block erasure (O14)
     order_changes/      swaps, additions and resent confirmations (O12, I8)
     preorders.py        pre-orders, personal texts and choices (P11)
     shipping_holds.py   refusals to ship, flags of withdrawals, and events (O7, O8)

@@ -114,6 +114,7 @@ class OrderModel:
     :ivar told_day: the shipping day that the customer was last given.
     :ivar flag: the kind of open withdrawal that the job last reported for it, if any.
     :ivar added_to: the id of its first order, if a replacement has linked the two.
+    :ivar due_at: the end of its payment term on invoice, once that has started.
     """
 
     user: str
@@ -156,6 +157,7 @@ class OrderModel:
     told_day: str | None = None
     flag: str | None = None
     added_to: str = ""
+    due_at: int | None = None
 
     def unrefunded_units(self, item: str) -> int:
         gone: int = sum(ln["quantity"] for ln in self.refunded if ln["item"] == item)
@@ -166,6 +168,17 @@ class OrderModel:
         self.preorder_dates = dates
         self.known_dates = {item: [date] for item, date in dates.items()}
         self.told_day = max(dates.values(), default=None)
+
+    @property
+    def invoice_days(self) -> int | None:
+        """Its payment term, if it is placed on invoice. A free order has none."""
+        has_total = self.purchase is not None and self.purchase.total > 0
+        return self.entry.get("invoice_days") if has_total else None
+
+    def start_term(self, date: int) -> None:
+        """Set the due date of an order that is owed on invoice, unless it has one."""
+        if self.invoice_days and self.status == "placed" and self.payment is None:
+            self.due_at = self.due_at or date + self.invoice_days * 24 * 3600
 
     def purchase_after(self, swaps: int) -> Purchase | None:
         """Return its lines and amounts after so many swaps, if it has had them."""
@@ -384,7 +397,9 @@ class ShardOrdersModel:
             "confirm_refund": self._refund,
             "move_payment": self._move_payment,
         }
-        if kind in handlers:
+        if kind == "issue_invoice":
+            order.start_term(date)
+        elif kind in handlers:
             handlers[kind](order, by, command, date, is_staff)
         return True
 
@@ -721,6 +736,8 @@ class ShardOrdersModel:
         order = self.known[name]
         if kind in ("clearing", "payment_failed"):
             order.is_clearing = kind == "clearing"
+        if order.delivery in ("shipped", "returned"):
+            order.start_term(date)
         order.changes += kind not in ("placed", "unpaid")
         self.events.append(
             OrderEventModel(

@@ -28,6 +28,7 @@ from cartnet.verification.simulator.checks import (
     copies,
     lookups,
     offers,
+    on_invoice,
     preorders,
 )
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
@@ -79,6 +80,7 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
         case ShardModel():
             order_changes.check_entry(model, cursor, index, tally)
             copies.check_entry(model, cursor, index, tally)
+            on_invoice.check_entry(model, cursor, index, tally)
             preorders.check_entry(model, cursor, index, tally)
             _check_accounts(model, cursor, index, tally)
             _check_carts(model, cursor, index, tally)

@@ -94,6 +94,9 @@ class Clerk(WorkloadClient):
             if random.random() < 0.8:
                 paid = random.choice(({"by": "cash"}, {"by": "card", "reference": key}))
                 args["paid"] = paid
+        if self._has_seen_settings and random.random() < 0.25:
+            args.pop("paid", None)
+            args["invoice_days"] = random.choice((1, 14))
         entered = await self.call(NAME, "create_order", args, key=key)
         repeated = await self.maybe_reuse_key(entered, CHECKOUT_REPEAT_PROBABILITY)
         if entered.outcome != "ok":

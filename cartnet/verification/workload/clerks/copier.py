@@ -109,6 +109,7 @@ class Copier(Clerk):
             total = quote.response["total"]
             paid = self.random.choice(({"by": "cash"}, _TRANSFER, _TRANSFER))
             args = {"paid": paid, "expected_total": total, **args}
+            args.pop("invoice_days", None)
         done = await self.call(NAME, "create_order", args, key=self.new_key())
         reason = done.error.details.get("reason") if done.error else None
         if reason:
