@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 
 import pytest
 from twisted.internet.defer import Deferred
@@ -12,6 +13,7 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import CREATE_TOKEN, PUT_STAFF
 from cartnet.shop.orders.calls import FindOrders
 from cartnet.shop.sessions.users import RIGHTS
+from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.withdrawals.holds_job import HoldsJob
 from tests.fake_stripe.server import TEST_KEY, FakeStripe
 from tests.shop.order_table.kinds import KINDS, TWO_MUGS
@@ -189,7 +191,9 @@ def test_she_passes_no_hold(shop, kind):
             shop.staff("refund_order", order=order, **TWO_MUGS)
         case "withdrawal":
             STEPS["withdrawing"].take(shop, order)
-            job = HoldsJob(shop.job_context())
+            shop.run(5)
+            shards = ShardClients(shop.topology, shop.clients)
+            job = HoldsJob(replace(shop.job_context(), shards=shards))
             shop.wait(Deferred.fromCoroutine(job.run_pass()))
         case "disputed":
             bank(shop, "dispute", shop.payments[order])

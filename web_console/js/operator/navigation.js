@@ -5,7 +5,7 @@ import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 /** Each tab's title, followed by the permissions that open it. One of them is enough. */
 const TABS = {
   sales: ["Overview", "orders"],
-  orders: ["Orders", "orders"],
+  orders: ["Orders", "orders", "packing"],
   items: ["Products", "catalogue"],
   people: ["Customers", "customers"],
   books: ["Books", "payments"],
@@ -42,15 +42,18 @@ const SUBPAGES = {
 /** The views in the Settings tab that only the operator may open. */
 const OPERATOR_VIEWS = ["approve-app", "apps", "programs", "staff"];
 
+/** The only views in the Orders tab that a packer may open. */
+const PACKER_VIEWS = ["orders", "tracking"];
+
 /** The link to the Cluster tab opens its first view. */
 const ALIASES = { cluster: "overview" };
 
 /** The views that have detail pages, such as `#orders/ID`. */
 const DETAIL_VIEWS = ["orders", "items", "people", "buyers", "replicas"];
 
-/** Return the tab that a view belongs to, for a user who may open `allowedTabs`. */
-function tabOf(name, allowedTabs) {
-  if (name === "restore-review") return allowedTabs.includes("orders") ? "orders" : "books";
+/** Return the tab that a view belongs to, for an account. */
+function tabOf(name, account) {
+  if (name === "restore-review") return account.hasPermission("orders") ? "orders" : "books";
   if (OPERATOR_VIEWS.includes(name)) return "settings";
   return Object.hasOwn(CLUSTER_VIEWS, name) ? "cluster" : (SUBPAGES[name] ?? name);
 }
@@ -110,12 +113,14 @@ export class Navigation {
     const { name } = parseHash(hash);
     if (OPERATOR_VIEWS.includes(name)) return this.account.isOperator;
     if (name === "upload-codes") return this.#allowedTabs.includes("settings");
-    return name === "account" || this.#allowedTabs.includes(tabOf(name, this.#allowedTabs));
+    const tab = tabOf(name, this.account);
+    if (tab === "orders" && this.account.isPacker) return PACKER_VIEWS.includes(name);
+    return name === "account" || this.#allowedTabs.includes(tab);
   }
 
   /** Highlight the current view. `isSubpage` is true on a page such as that of one order. */
   show(name, isSubpage) {
-    this.current = tabOf(name, this.#allowedTabs);
+    this.current = tabOf(name, this.account);
     this.nav.hidden = false;
     this.subnav.hidden = this.current !== "cluster";
     for (const each of [...this.nav.children, ...this.subnav.children]) {

@@ -156,7 +156,7 @@ export class Views {
       redirects: () => new Redirects(),
       "restore-review": () => new RestoreReview(shop, this.account),
       "tax-table": () => new TaxTable(),
-      tracking: () => new TrackingUpload(),
+      tracking: () => new TrackingUpload(this.account),
       "upload-codes": () => new DiscountUpload(shop),
       withdrawals: () => new Withdrawals(shop),
       people: () => new CustomerDetail(id, { shop, account: this.account }),

@@ -21,6 +21,11 @@ export class StaffAccount {
     return this.user === OPERATOR;
   }
 
+  /** Whether the account may pack and ship orders, but not manage them. */
+  get isPacker() {
+    return this.hasPermission("packing") && !this.hasPermission("orders");
+  }
+
   /** Return whether the account has a permission. The operator has all of them. */
   hasPermission(permission) {
     return this.isOperator || this.rights.includes(permission);

@@ -15,12 +15,20 @@ export const PERMISSIONS = {
 
 /** Create a checkbox for each permission in `names`, ticked if it is in `granted`. */
 export function permissionFields(names, granted) {
-  return names.map((permission) => {
+  const fields = names.map((permission) => {
     const [label, hint] = PERMISSIONS[permission];
     return new CheckboxField(permission, `${label}: ${hint}`, {
       checked: granted.includes(permission),
     });
   });
+  // Orders includes Packing, so a forgotten tick would give a packer all orders.
+  const exclusive = fields.filter(({ name }) => name === "orders" || name === "packing");
+  for (const { input } of exclusive) {
+    input.addEventListener("change", () => {
+      for (const other of exclusive) other.input.checked &&= other.input === input;
+    });
+  }
+  return fields;
 }
 
 /** Return the permissions that are ticked in a form's values. */

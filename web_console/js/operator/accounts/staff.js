@@ -140,10 +140,14 @@ export class Staff {
    */
   #editPermissions(/** @type {string | null} */ user, /** @type {string[]} */ granted) {
     const boxes = permissionFields(Object.keys(PERMISSIONS), granted);
-    const [orders, , payments] = boxes;
+    const [orders, packing, payments] = boxes;
     // Payments are confirmed on the order page, so they need the orders permission too.
     payments.input.addEventListener("change", () => {
       orders.input.checked ||= payments.input.checked;
+      packing.input.checked &&= !orders.input.checked;
+    });
+    packing.input.addEventListener("change", () => {
+      payments.input.checked &&= !packing.input.checked;
     });
     openFormDialog({
       title: user === null ? "Add staff member" : `Permissions of ${user}`,

@@ -68,7 +68,7 @@ export function textSteps(order) {
 /** Return the steps for the card "Shipping". */
 export function parcelSteps(order) {
   if (order.status !== "placed" || order.delivery !== "shipped" || isPickup(order)) return [];
-  return [step("parcel", "Add parcel …", (done) => addParcel(order, done))];
+  return [step("parcel", "Add parcel …", (done, { account }) => addParcel(order, done, account))];
 }
 
 /** Return the steps for the card "Staff notes". */
@@ -100,7 +100,7 @@ function addNote(order, done) {
   });
 }
 
-function addParcel(order, done) {
+function addParcel(order, done, account) {
   const numbers = order.tracking_numbers ?? [order.tracking];
   openFormDialog({
     title: `Add a parcel to order ${orderName(order)}`,
@@ -112,11 +112,12 @@ function addParcel(order, done) {
         maxlength: CONTACT_CHARACTERS_MAX,
         spellcheck: "false",
       }),
-      new TextField("note", "Message to the customer", {
-        hint: "For example, what this parcel contains.",
-        maxlength: NOTE_CHARACTERS_MAX,
-      }),
-    ],
+      !account.isPacker &&
+        new TextField("note", "Message to the customer", {
+          hint: "For example, what this parcel contains.",
+          maxlength: NOTE_CHARACTERS_MAX,
+        }),
+    ].filter(Boolean),
     confirmLabel: "Add parcel",
     send: (values, options) =>
       updateOrder(order, "mark", { ...values, delivery: "shipped", another_parcel: true }, options),

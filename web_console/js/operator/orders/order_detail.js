@@ -16,7 +16,7 @@ import { trackingLink } from "../../lib/tracking_links.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { createTextLabels, textList } from "../personal_text/line_texts.js";
 import { campaignLabel, nameLabel } from "../sources/source_labels.js";
-import { errorNotice } from "../widgets/error_notice.js";
+import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { orderWithdrawals } from "../withdrawals/withdrawals.js";
@@ -37,6 +37,7 @@ import { documentList } from "./order_documents.js";
 import { historyList } from "./order_history.js";
 import {
   awaitsLaterPayment,
+  awaitsPaymentOnDelivery,
   buyerUrl,
   customerUrl,
   displayName,
@@ -53,7 +54,7 @@ import {
 import { describeInvoiceTerm, describeWaiting, paymentNotices } from "./order_payment_notices.js";
 import { extraAmountOf, Refundable } from "./refund_amounts.js";
 import { holdWarning } from "./shipping_dialog.js";
-import { holdsOf, problemHolds } from "./shipping_holds.js";
+import { holdsOf, isHeldFor, problemHolds } from "./shipping_holds.js";
 import { mainSteps, problemSteps, refundSteps } from "./steps/order_steps.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 
@@ -136,6 +137,7 @@ export class OrderDetail {
       const order = await getOrder(this.id);
       // The response to an action may have brought a newer order in the meantime.
       if (!this.#submission.isBusy && this.order === before) this.#show(order);
+      if (this.account.isPacker) return;
       await Promise.all([
         this.#loadWithdrawals(order),
         this.mail.load(),
@@ -191,22 +193,28 @@ export class OrderDetail {
     this.body.hidden = false;
     this.title = `Order ${orderName(order)}`;
     this.retitle();
+    const { isPacker } = this.account;
     setChildren(
       this.badges,
-      paymentBadge(order),
-      statusBadges(order),
+      !isPacker && paymentBadge(order),
+      statusBadges(order, this.account),
       this.withdrawalBadge,
       h("span", { class: "muted small" }, this.shop.formatDateTime(order.placed_at)),
     );
     this.#drawWithdrawalBadge();
-    const warnings = otherHolds(order).map((hold) => holdWarning(hold, [order]));
+    // These warnings advise steps that a packer cannot take.
+    const holds = isHeldFor(order, this.account) ? [] : otherHolds(order);
+    const warnings = holds.map((hold) => holdWarning(hold, [order]));
     const problems = exchangeProblems(order, this.original).map((problem) =>
       problemNotice(
         problem,
         this.#stepButtons(problemSteps(order, problem, this.account), "button small"),
       ),
     );
-    const notices = [paymentNotices(order, this.shop), copiesNotice(order, this.original)];
+    const notices = [
+      isPacker ? packerNotices(order, this.account) : paymentNotices(order, this.shop),
+      copiesNotice(order, this.original),
+    ];
     setChildren(this.notices, warnings, problems, notices);
     this.notices.hidden = !this.notices.hasChildNodes();
     const focused = this.actions.contains(document.activeElement);
@@ -215,15 +223,19 @@ export class OrderDetail {
     this.menuSteps.show(more);
     if (focused && !this.actions.contains(document.activeElement)) this.#focusStep();
     setChildren(this.lines, this.#lines(order));
-    setChildren(this.records, this.#refunds(order), this.#documents(order));
-    setChildren(
-      this.side,
-      this.#customer(order),
-      this.#notes(order),
-      this.#shipment(order),
-      this.#payment(order),
-      card("history", "History", historyList(order, owner, this.shop, this.original)),
-    );
+    if (isPacker) {
+      setChildren(this.side, this.#customer(order), this.#shipment(order));
+    } else {
+      setChildren(this.records, this.#refunds(order), this.#documents(order));
+      setChildren(
+        this.side,
+        this.#customer(order),
+        this.#notes(order),
+        this.#shipment(order),
+        this.#payment(order),
+        card("history", "History", historyList(order, owner, this.shop, this.original)),
+      );
+    }
     this.slips.show([order], this.account);
   }
 
@@ -303,7 +315,9 @@ export class OrderDetail {
         h("th", { scope: "row", colspan: 2 }, label),
         h("td", { class: "num" }, formatMoney(amount, order)),
       );
-    const textButtons = this.#stepButtons(textSteps(order));
+    const { isPacker } = this.account;
+    const titles = isPacker ? ["Quantity", "Product"] : ["Quantity", "Product", "Amount"];
+    const textButtons = !isPacker && this.#stepButtons(textSteps(order));
     for (const { item } of lines)
       if (!this.#thumbnails.has(item)) this.#thumbnails.set(item, thumbnail(item, this.account));
     const textLabels = createTextLabels(lines, this.account);
@@ -322,7 +336,7 @@ export class OrderDetail {
           h(
             "tr",
             {},
-            ["Quantity", "Product", "Amount"].map((title, index) =>
+            titles.map((title, index) =>
               h("th", { scope: "col", class: index > 1 ? "num" : null }, title),
             ),
           ),
@@ -350,7 +364,7 @@ export class OrderDetail {
                       "p",
                       { class: "item-id" },
                       h("bdi", { class: "mono" }, item),
-                      quantity > 1 && ` · ${formatMoney(price, order)} each`,
+                      !isPacker && quantity > 1 && ` · ${formatMoney(price, order)} each`,
                       rate && ` · ${formatPercent(rate)} tax`,
                     ),
                     left < quantity &&
@@ -362,22 +376,23 @@ export class OrderDetail {
                   ),
                 ),
               ),
-              h("td", { class: "num" }, formatMoney(price * quantity, order)),
+              !isPacker && h("td", { class: "num" }, formatMoney(price * quantity, order)),
             ),
           ),
         ),
-        h(
-          "tfoot",
-          {},
-          totalParts(order).map(([label, amount]) => sum(label, amount)),
-          sum("Total", total, "order-total"),
-          includedTaxes(order).map(([label, amount]) => sum(label, amount, "faint")),
-          kept < total && [sum("Refunds", kept - total), sum("After refunds", kept)],
-        ),
+        !isPacker &&
+          h(
+            "tfoot",
+            {},
+            totalParts(order).map(([label, amount]) => sum(label, amount)),
+            sum("Total", total, "order-total"),
+            includedTaxes(order).map(([label, amount]) => sum(label, amount, "faint")),
+            kept < total && [sum("Refunds", kept - total), sum("After refunds", kept)],
+          ),
       ),
       textButtons && h("div", { class: "card-pad" }, textButtons),
     );
-    element.firstChild.append(this.#stepButtons(this.editSteps(order)) ?? "");
+    if (!isPacker) element.firstChild.append(this.#stepButtons(this.editSteps(order)) ?? "");
     return element;
   }
 
@@ -483,19 +498,20 @@ export class OrderDetail {
         details.map(([label, value]) =>
           h("div", {}, h("strong", {}, label), h("p", { class: "typed", dir: "auto" }, value)),
         ),
-        h(
-          "p",
-          { class: "small" },
-          isGuest(user) || !user
-            ? displayName(user)
-            : ["Account ", h("a", { href: accountUrl }, h("bdi", {}, user))],
-          email &&
-            this.account.hasPermission("customers") && [
-              " · ",
-              h("a", { href: buyerUrl(email) }, "View customer"),
-            ],
-        ),
-        this.#stepButtons(customerSteps(order)),
+        !this.account.isPacker &&
+          h(
+            "p",
+            { class: "small" },
+            isGuest(user) || !user
+              ? displayName(user)
+              : ["Account ", h("a", { href: accountUrl }, h("bdi", {}, user))],
+            email &&
+              this.account.hasPermission("customers") && [
+                " · ",
+                h("a", { href: buyerUrl(email) }, "View customer"),
+              ],
+          ),
+        !this.account.isPacker && this.#stepButtons(customerSteps(order)),
         dataButtons.length > 0 && h("div", { class: "row-s" }, dataButtons),
         order.marketing_consent && [
           h(
@@ -587,6 +603,16 @@ export class OrderDetail {
       ),
     );
   }
+}
+
+/** Create the notices that a packer gets in place of those about the payment. */
+function packerNotices(order, account) {
+  const advice = "Only somebody with the permission Orders can decide when it ships.";
+  const title = `Collect ${formatMoney(order.total, order)}`;
+  return [
+    isHeldFor(order, account) && warningNotice("Do not pack this order yet", advice),
+    awaitsPaymentOnDelivery(order) && warningNotice(title, "The customer pays on delivery."),
+  ];
 }
 
 /** Create the badge with the promised date of a line that waits for its goods. */

@@ -24,6 +24,9 @@ export const FILTERS = {
   all: ["All", {}],
 };
 
+/** The only filters that a packer may use. */
+export const PACKER_FILTERS = ["to-pack", "packed", "on-hold", "shipped", "all"];
+
 /** The filters that many shops never need. They get a tab once they have orders. */
 export const RARE_FILTERS = ["on-invoice", "overdue"];
 
@@ -171,7 +174,7 @@ export function paymentBadge(order) {
 }
 
 /** Create the badges that show an order's status. Amber and red mean that staff must act. */
-export function statusBadges(order) {
+export function statusBadges(order, account) {
   const isShipped = order.delivery === "shipped";
   const isOpen = order.status === "placed" && !isShipped;
   const holders = holdsOf(order).filter(({ by }) => by);
@@ -186,14 +189,17 @@ export function statusBadges(order) {
     disputeBadge(order),
     refundBadge(order),
     order.exchange_problem ? badge("Unsettled exchange", "bad") : null,
-    ...otherHolds(order).map((hold) => badge(textsOf(hold).label, "bad")),
+    ...otherHolds(order, account).map((hold) => badge(textsOf(hold).label, "bad")),
     partners.length > 0 ? badge(`Pack with ${listOrders(partners)}`, "warn") : null,
   ];
 }
 
 /** Return the holds that nothing else about an order shows, so that they need a badge. */
-export function otherHolds(order) {
-  return distinctHolds(order).filter((hold) => !textsOf(hold).hasOwnBadge);
+export function otherHolds(order, account) {
+  // A packer does not get the payments, disputes and exchanges that cause the manual holds.
+  const isShown = (hold) =>
+    textsOf(hold).hasOwnBadge && !(account?.isPacker && hold.level === "manual");
+  return distinctHolds(order).filter((hold) => !isShown(hold));
 }
 
 function invoiceBadge(order) {
@@ -227,6 +233,7 @@ function refundBadge(order) {
   if (held) return badge(...refundLabel(order, held));
   const owed = refunds.filter((refund) => !refund.not_owed);
   if (status === "cancelled" || owed.length === 0) return null;
+  if (total === null) return badge("Has a refund"); // A packer gets no amounts.
   const isPartial = owed.reduce((sum, { amount, fee = 0 }) => sum + amount + fee, 0) < total;
   return badge(isPartial ? "Partly refunded" : "Refunded");
 }

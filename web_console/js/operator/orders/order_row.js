@@ -63,7 +63,7 @@ export class OrderRow {
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
     const { contact, lines, total, user } = order;
-    setText(this.customer, contact?.name ?? displayName(user));
+    setText(this.customer, contact?.name ?? (this.account.isPacker ? "" : displayName(user)));
     this.#drawThumbnails(lines.slice(0, THUMBNAILS_MAX).map(({ item }) => item));
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     setText(
@@ -75,9 +75,9 @@ export class OrderRow {
       "title",
       lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
     );
-    setText(this.total, formatMoney(total, order));
+    setText(this.total, total === null ? "" : formatMoney(total, order));
     const withdrawal = needsBadge && h("span", { class: "badge bad" }, "Withdrawal");
-    setChildren(this.state, statusBadges(order), withdrawal, packingBadges(order));
+    setChildren(this.state, statusBadges(order, this.account), withdrawal, packingBadges(order));
   }
 
   /** Show the pictures of some items. They are fetched again only if a swap has changed them. */

@@ -10,7 +10,7 @@ import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js"
 import { awaitsConfirmation, openPaymentsDialog } from "./bulk_payments.js";
 import { isPickup, listOrders, orderName } from "./order_labels.js";
 import { loadWithdrawalWarnings, openShippingDialog, partnerWarning } from "./shipping_dialog.js";
-import { mayShip, partnersOf, problemHolds } from "./shipping_holds.js";
+import { isHeldFor, mayShip, partnersOf, problemHolds } from "./shipping_holds.js";
 import { setDelivery } from "./steps/delivery_steps.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
@@ -100,6 +100,11 @@ export class OrderSelection {
     return this.#orders.filter(({ id }) => this.#ids.has(id));
   }
 
+  /** The selected orders, except those whose holds this account cannot pass. */
+  get #movable() {
+    return this.selected.filter((order) => !isHeldFor(order, this.account));
+  }
+
   #draw() {
     const orders = this.#orders;
     const { selected } = this;
@@ -115,10 +120,12 @@ export class OrderSelection {
     this.element.hidden = orders.length === 0;
     this.pickButton.hidden = !this.areToPack && !selected.some(isToBeFetched);
     this.print.hidden = selected.length === 0;
-    this.pack.hidden = !selected.some(hasDelivery("open"));
-    this.ship.hidden = !selected.some(canLeave);
+    this.pack.hidden = !this.#movable.some(hasDelivery("open"));
+    this.ship.hidden = !this.#movable.some(canLeave);
     this.pay.hidden = !(
-      selected.some(awaitsConfirmation) && this.account.hasPermission("payments")
+      selected.some(awaitsConfirmation) &&
+      this.account.hasPermission("payments") &&
+      !this.account.isPacker // A packer does not get the totals to confirm.
     );
     const buttons = [this.pack, this.ship, this.pay, this.mainButton];
     const primary = buttons.find(({ hidden }) => !hidden);
@@ -128,7 +135,7 @@ export class OrderSelection {
 
   async #pack() {
     if (this.busy) return;
-    const orders = this.selected.filter(hasDelivery("open"));
+    const orders = this.#movable.filter(hasDelivery("open"));
     const send = () => this.#mark(orders, "packed");
     const done = (packed) => {
       if (packed.length === 0) return;
@@ -162,9 +169,11 @@ export class OrderSelection {
 
   /** Ask for confirmation first, because shipping notifies the customers and cannot be undone. */
   async #ship() {
-    const orders = this.selected.filter(canLeave);
-    const pickups = this.selected.filter(hasDelivery("open")).filter(isPickup);
-    const notice = await this.prepareDialog(this.ship, () => loadWithdrawalWarnings(orders));
+    const orders = this.#movable.filter(canLeave);
+    const pickups = this.#movable.filter(hasDelivery("open")).filter(isPickup);
+    const notice = await this.prepareDialog(this.ship, () =>
+      loadWithdrawalWarnings(this.account, orders),
+    );
     if (!notice) return;
     openShippingDialog(orders, {
       title: `Ship ${plural(orders.length, "order")}?`,

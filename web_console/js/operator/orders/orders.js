@@ -17,7 +17,7 @@ import { openWithdrawalsNotice } from "../withdrawals/withdrawals.js";
 import { countOrders, findAllOrders, findOrders } from "./order_api.js";
 import { UnsettledExchanges } from "./order_copies.js";
 import { exportOrders } from "./order_export.js";
-import { FILTERS, RARE_FILTERS } from "./order_labels.js";
+import { FILTERS, PACKER_FILTERS, RARE_FILTERS } from "./order_labels.js";
 import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
 import { OrderSelection, printButton } from "./order_selection.js";
@@ -74,7 +74,8 @@ export class Orders {
     this.periodNotice = h("p", { class: "row-s" }, this.periodText, this.allDatesLink);
     this.unmatched = new UnmatchedPayments(shop, account, () => this.#loadCounts());
     this.pages = new OrderPages();
-    const filters = Object.entries(FILTERS).map(([name, [label]]) => [name, label]);
+    this.filters = account.isPacker ? PACKER_FILTERS : Object.keys(FILTERS);
+    const filters = this.filters.map((name) => [name, FILTERS[name][0]]);
     this.tabs = new FilterTabs("Filter orders", filters, RARE_FILTERS);
     const hint = PHONE.matches ? "Search orders" : "Number, name, email, SKU or tracking";
     this.search = searchField(hint, () => {
@@ -121,7 +122,7 @@ export class Orders {
       h("button", { type: "button", class: "button", onclick }, label);
     const download = button("Download addresses …", async () => {
       const { selected } = this.selection;
-      const load = () => prepareAddressDialog(selected, this.method);
+      const load = () => prepareAddressDialog(selected, this.method, this.account);
       const open = await this.selection.prepareDialog(download, load);
       open?.();
     });
@@ -138,6 +139,10 @@ export class Orders {
     const shipping = h("div", { class: "row-s shipping-actions" }, download, upload);
     const menu = new MoreMenu([this.withdrawalsLink, exportButton, consentButton]).element;
     this.actions = h("div", { class: "row-s order-list-actions" }, this.mainButton, menu);
+    if (this.account.isPacker) {
+      setChildren(this.actions, shipping);
+      return;
+    }
     // On a phone, these buttons go below the menu. CSS `order` would not change the tab order.
     const placeShipping = () => (PHONE.matches ? menu.after(shipping) : menu.before(shipping));
     PHONE.addEventListener("change", placeShipping);
@@ -164,16 +169,8 @@ export class Orders {
   }
 
   #makeTable() {
-    const headings = [
-      "Select",
-      "Order",
-      "Date",
-      "Customer",
-      "Items",
-      "Shipping",
-      "Total",
-      "Status",
-    ];
+    const amount = this.account.isPacker ? "To collect" : "Total";
+    const headings = ["Select", "Order", "Date", "Customer", "Items", "Shipping", amount, "Status"];
     const body = h("tbody", { role: "rowgroup" });
     this.table = h(
       "table",
@@ -187,7 +184,7 @@ export class Orders {
           headings.map((title, index) =>
             h(
               "th",
-              { scope: "col", role: "columnheader", class: title === "Total" ? "num" : null },
+              { scope: "col", role: "columnheader", class: title === amount ? "num" : null },
               index ? title : h("span", { class: "visually-hidden" }, title),
             ),
           ),
@@ -221,7 +218,7 @@ export class Orders {
   /** Apply the filters, the search text and the period from the URL's `query` parameters. */
   opened(query) {
     const filter = query.get("show");
-    this.filter = Object.hasOwn(FILTERS, filter ?? "") ? filter : DEFAULT_FILTER;
+    this.filter = this.filters.includes(filter) ? filter : DEFAULT_FILTER;
     this.text = query.get("find") ?? "";
     this.method = query.get("method") ?? "";
     this.#drawSettings();
@@ -244,7 +241,7 @@ export class Orders {
   /** Reload the list. Unlike the reload after a sale, also check older pages and exchanges. */
   #refresh() {
     this.#load(this.pages.loadedSize);
-    if (!document.hidden) this.exchanges.load();
+    if (!document.hidden && !this.account.isPacker) this.exchanges.load();
   }
 
   /** The URL of the current filter and search. */
@@ -307,9 +304,11 @@ export class Orders {
     const isOutdated = this.#loads.start();
     const { pages } = this;
     if (this.filter === REFUND_FILTER) this.unmatched.load();
-    this.heldBack.load();
-    this.backlog.load();
-    this.#loadWithdrawals();
+    if (!this.account.isPacker) {
+      this.heldBack.load();
+      this.backlog.load();
+      this.#loadWithdrawals();
+    }
     const firstPage = await this.#fetchPage({ ...this.#query(), limit });
     if (isOutdated()) return;
     if (!firstPage) {
@@ -427,7 +426,7 @@ export class Orders {
       ? "Loading orders …"
       : isSearch
         ? `No orders${scope} match your search.`
-        : this.filter === "all"
+        : this.filter === "all" && !this.account.isPacker
           ? `No orders ${this.period ? "in this period" : "yet"}.`
           : this.filter === DEFAULT_FILTER
             ? "No orders to pack."

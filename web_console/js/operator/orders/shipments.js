@@ -104,8 +104,9 @@ function addressNotices(orders, includesWarnings, waitsForPartner) {
  *
  * @param {Api.Order[]} selected
  * @param {string} method the id of the shipping method that the list is filtered by, if any
+ * @param {{ isPacker: boolean }} account
  */
-export async function prepareAddressDialog(selected, method) {
+export async function prepareAddressDialog(selected, method, account) {
   const [scope, filter] = selected.length
     ? ["the selected orders", { orders: selected.map(orderName).join() }]
     : [
@@ -121,7 +122,7 @@ export async function prepareAddressDialog(selected, method) {
     ? read
     : read.filter((order) => (order.test || holdsOf(order).length) && !order.tracking);
   const warnings = [
-    await loadWithdrawalWarnings(read),
+    await loadWithdrawalWarnings(account, read),
     isPartial &&
       warningNotice(
         `These warnings cover only the newest ${plural(read.length, "order")}`,
@@ -174,6 +175,10 @@ export class TrackingUpload {
   });
   element = h("div", { class: "stack" }, this.file.elements);
 
+  constructor(/** @type {{ isPacker: boolean }} */ account) {
+    this.account = account;
+  }
+
   draw() {}
 
   /**
@@ -216,7 +221,7 @@ export class TrackingUpload {
     const warnings = shipped.length > 0 && [
       holdWarnings(shipped),
       partnerWarning(shipped),
-      await loadWithdrawalWarnings(),
+      await loadWithdrawalWarnings(this.account),
     ];
     const ship = () => this.#send(content, { ...query, check: "false" });
     const summary = report.orders

@@ -56,10 +56,11 @@ export function partnerWarning(orders) {
 
 /**
  * Resolve to the warnings about open withdrawals that are not holds: those that match no order,
- * and those that the server has yet to copy to one of the orders.
- * @param {Order[]} [orders]
+ * and those that the server has yet to copy to one of the orders. A packer cannot read them.
+ * @param {{ isPacker: boolean }} account @param {Order[]} [orders]
  */
-export async function loadWithdrawalWarnings(orders = []) {
+export async function loadWithdrawalWarnings(account, orders = []) {
+  if (account.isPacker) return [];
   const named = new Set();
   let [isComplete, before] = [true, ""];
   do {

@@ -126,6 +126,14 @@ export function mayShip(/** @type {Api.Order} */ order) {
   return order.status === "placed" && holdsOf(order).every(({ level }) => level !== "blocked");
 }
 
+/**
+ * Return whether an account lacks the permission to pass an order's holds.
+ * @param {HeldOrder} order @param {{ isPacker: boolean }} account
+ */
+export function isHeldFor(order, account) {
+  return account.isPacker && holdsOf(order).some(({ level }) => level !== "warning");
+}
+
 /** Return the texts for a hold. Those of a kind from a later release depend on its level. */
 export function textsOf(/** @type {Hold} */ { kind, level }) {
   const name = kind.replaceAll("_", " ");

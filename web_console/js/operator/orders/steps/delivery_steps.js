@@ -13,7 +13,7 @@ import { loadWithdrawalWarnings, openShippingDialog } from "../shipping_dialog.j
 import { holdsOf } from "../shipping_holds.js";
 import { noteFields, onSuccess } from "./step_forms.js";
 
-/** @import { Done, Run } from "./order_steps.js" */
+/** @import { Done, Options, Run } from "./order_steps.js" */
 
 export const PACK = packStep("Mark as packed", "packed");
 export const READY = packStep("Mark as ready to collect", "ready to collect");
@@ -39,7 +39,7 @@ function packStep(/** @type {string} */ label, /** @type {string} */ status) {
       onSuccess(order, `marked as ${status}`, done)(await setDelivery(order, "packed", options));
     } else {
       const form = { title: `Pack order ${orderName(order)}?`, confirmLabel: label };
-      await confirmDelivery(order, "packed", status, form, done);
+      await confirmDelivery(order, "packed", status, form, done, options);
     }
   };
   return { name: "packed", label, run };
@@ -51,23 +51,23 @@ async function unpack(order, done, options) {
 }
 
 /** @type {Run} */
-function ship(order, done) {
+function ship(order, done, options) {
   const form = {
     title: `Ship order ${orderName(order)}`,
-    fields: trackingFields(order),
+    fields: trackingFields(order, options),
     confirmLabel: "Mark as shipped",
   };
-  return confirmDelivery(order, "shipped", "shipped", form, done);
+  return confirmDelivery(order, "shipped", "shipped", form, done, options);
 }
 
 /** @type {Run} */
-function markCollected(order, done) {
+function markCollected(order, done, options) {
   const form = {
     title: `Mark order ${orderName(order)} as collected?`,
-    fields: noteFields("Shown on the order's page."),
+    fields: options.account.isPacker ? [] : noteFields("Shown on the order's page."),
     confirmLabel: "Mark as collected",
   };
-  return confirmDelivery(order, "shipped", "collected", form, done);
+  return confirmDelivery(order, "shipped", "collected", form, done, options);
 }
 
 /**
@@ -75,11 +75,19 @@ function markCollected(order, done) {
  * leaves the page while its warnings are loading. `status` is the name of that status.
  * @param {Api.Order} order @param {string} delivery @param {string} status
  * @param {{ title: string, confirmLabel: string, fields?: TextField[] }} form @param {Done} done
+ * @param {Options} options
  */
-async function confirmDelivery(order, delivery, status, { fields = [], ...form }, done) {
+async function confirmDelivery(
+  order,
+  delivery,
+  status,
+  { fields = [], ...form },
+  done,
+  { account },
+) {
   const { hash } = location;
   const [withdrawals, partners] = await Promise.all([
-    delivery === "shipped" && loadWithdrawalWarnings([order]),
+    delivery === "shipped" && loadWithdrawalWarnings(account, [order]),
     loadPartners(order),
   ]);
   if (location.hash !== hash) return;
@@ -102,12 +110,12 @@ async function confirmDelivery(order, delivery, status, { fields = [], ...form }
 }
 
 /** @type {Run} */
-function editTracking(order, done) {
+function editTracking(order, done, options) {
   const linked = order.tracking && nameLinkedOrders(order);
   openFormDialog({
     title: `Tracking for order ${orderName(order)}`,
     description: linked && `The change also applies to ${linked}, if the number is the same there.`,
-    fields: trackingFields(order),
+    fields: trackingFields(order, options),
     confirmLabel: "Save",
     send: (values, options) =>
       updateOrder(order, "mark", { delivery: "shipped", ...withTracking(values) }, options),
@@ -115,7 +123,8 @@ function editTracking(order, done) {
   });
 }
 
-function trackingFields(/** @type {Api.Order} */ order) {
+function trackingFields(/** @type {Api.Order} */ order, /** @type {Options} */ { account }) {
+  const hint = "Shown on the order's page, and in the shipping email.";
   return [
     new TextField("tracking", "Tracking number", {
       hint: "Optional. Visible to the customer.",
@@ -123,7 +132,7 @@ function trackingFields(/** @type {Api.Order} */ order) {
       maxlength: CONTACT_CHARACTERS_MAX,
       spellcheck: "false",
     }),
-    ...noteFields("Shown on the order's page, and in the shipping email."),
+    ...(account.isPacker ? [] : noteFields(hint)),
   ];
 }
 

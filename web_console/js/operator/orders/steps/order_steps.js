@@ -16,7 +16,7 @@ import {
   owesRefund,
 } from "../order_labels.js";
 import { REMIND } from "../resend_steps.js";
-import { mayShip, problemHolds } from "../shipping_holds.js";
+import { isHeldFor, mayShip, problemHolds } from "../shipping_holds.js";
 import { COLLECTED, PACK, PRINT, READY, SHIP, TRACKING, UNPACK } from "./delivery_steps.js";
 import { arrivalSteps, releaseStep } from "./hold_steps.js";
 import { ANOTHER_PAYMENT, CONFIRM_PAYMENT, EXTEND, MOVE } from "./payment_steps.js";
@@ -37,8 +37,9 @@ import {
  * `original` is the order's original, if it is loaded. `reload` refreshes the view, and `units` are
  * those that a refund starts with. `isReplacing` means that a successor will follow a cancellation.
  * @typedef {{ key: string, shop: import("../../widgets/shop.js").Shop & { info: Api.ShopInfo },
- *   account: { user: string, hasPermission(name: string): boolean }, reload: () => void,
- *   original?: Api.Order, units?: Api.RequestedLine[], isReplacing?: boolean }} Options
+ *   account: { user: string, isPacker: boolean, hasPermission(name: string): boolean },
+ *   reload: () => void, original?: Api.Order, units?: Api.RequestedLine[],
+ *   isReplacing?: boolean }} Options
  * @typedef {(updated: Api.Order) => void} Done
  */
 
@@ -67,6 +68,9 @@ const PAYMENT_STEPS = [
   "move",
   "exchange",
 ];
+
+/** The names of the only steps that a packer may take, if the order is not held. */
+const PACKER_STEPS = ["packed", "shipped", "open", "tracking", "print"];
 
 /** @type {Definition} */
 const COPY = {
@@ -192,11 +196,18 @@ function isAbandoned(/** @type {Api.Refund} */ refund) {
 function bindSteps(definitions, order, account) {
   return definitions
     .flatMap((definition) => definition || [])
-    .filter(({ name }) => account.hasPermission("payments") || !PAYMENT_STEPS.includes(name))
+    .filter(({ name }) => mayTake(name, order, account))
     .map(({ name, label, className = "", run }) => ({
       name,
       label,
       className,
       run: (done, options) => run(order, done, options),
     }));
+}
+
+/** @param {string} step its name @param {Api.Order} order @param {Options["account"]} account */
+function mayTake(step, order, account) {
+  if (isHeldFor(order, account)) return ["open", "print"].includes(step);
+  if (account.isPacker) return PACKER_STEPS.includes(step);
+  return account.hasPermission("payments") || !PAYMENT_STEPS.includes(step);
 }
