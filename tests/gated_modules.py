@@ -19,6 +19,7 @@ OTHER_PURE_CODE = (
     "cartnet.replication.raft.**",
     "cartnet.shop.*.results",
     "cartnet.shop.assembly.machines",
+    "cartnet.shop.catalogue.deliveries",
     "cartnet.shop.catalogue.last_imports",
     "cartnet.shop.catalogue.picture_copies",
     "cartnet.shop.catalogue.stock_ledger",

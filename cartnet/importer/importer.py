@@ -1,7 +1,8 @@
 """Runs an import, for both the command line and the web server.
 
 It reads the file, compares it with the shop, and uploads the changes: as a small import
-if that suffices, and otherwise as an import job. Both kinds are atomic.
+if that suffices, and otherwise as an import job. Both kinds are atomic. The units that
+the file adds to the stock follow in one further call, when their items exist.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import ITEM_IDS_MAX, SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.importer.fields.notices import Notice
 from cartnet.importer.plan.comparison import Query, Summary
+from cartnet.importer.plan.delivery import Additions
 from cartnet.importer.plan.home_rates import HomeRates
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.shop.assembly.shop_info import GET_SHOP
@@ -42,6 +44,7 @@ from cartnet.shop.catalogue.calls import (
     LIST_ITEMS,
     STAGE_ITEMS,
 )
+from cartnet.shop.catalogue.deliveries import ADD_DELIVERY, FIND_DELIVERED_LINES
 from cartnet.shop.catalogue.last_imports import FIND_LAST_IMPORTS, RECORD_LAST_IMPORTS
 from cartnet.shop.catalogue.results import DescribedItems, Imported
 from cartnet.shop.discounts.calls import LIST_DISCOUNTS
@@ -62,6 +65,11 @@ IMPORT_WINDOW_PARTS: Final = 2
 
 IMPORT_WAIT_SECONDS: Final = 1.0
 """The interval at which an import asks whether an earlier import job has finished."""
+
+STOCK_IN_DOUBT: Final = (
+    "The file was imported, but its units may not have been added. Import it again,"
+    " which adds nothing twice"
+)
 
 _RUNNING: Final = ("staging", "merging")
 
@@ -134,6 +142,8 @@ class Importer:
 
     :param run_id: a random text that makes the names of its batches unique.
     :param progress: is called between steps. It may raise an exception to stop.
+    :param key: the request's idempotency key. A retry with it adds no stock again.
+    :ivar is_adding_stock: whether only the addition of stock remains to be done.
     :ivar is_committing: whether the commit has begun, so that after a failure it is
         unknown whether the import took effect.
     """
@@ -144,7 +154,10 @@ class Importer:
         plan: PlanRunner,
         run_id: str,
         progress: Callable[[Progress], object],
+        key: str | None = None,
     ) -> None:
+        self.is_adding_stock = False
+        self._key = key or run_id
         self.is_committing = False
         self._shop = shop
         self._plan = plan
@@ -171,17 +184,20 @@ class Importer:
             if await self._find_removed_items():
                 continue
             await self._check_regrouping()
+            additions = await self._plan_delivery()
             report = await self._plan.run(ImportPlan.report, name)
             if report.errors_count:
                 return ImportResult(report)
             summary = await self._plan.run(ImportPlan.summary)
             try:
                 counts = summary.counts if dry_run else await self._upload(summary)
-                break
+                if dry_run or await self._add_stock(additions):
+                    break
+                continue
             except ApiError as error:
                 if self._is_upgraded and "upgrading" in error.details:
                     # An older process keeps the shop from storing dates and choices.
-                    self._is_upgraded = False
+                    self._is_upgraded = self.is_adding_stock = False
                     continue
                 if error.details.get("state") not in _RUNNING:
                     raise
@@ -192,8 +208,9 @@ class Importer:
         report = msgspec.structs.replace(
             await self._plan.run(ImportPlan.report, name),
             added=counts.added,
-            changed=counts.changed,
+            changed=counts.changed + additions.changed,
             unchanged=counts.unchanged
+            - additions.changed
             + (0 if dry_run else item_count - summary.to_send),
             removed=counts.removed,
             imported=not dry_run,
@@ -239,8 +256,16 @@ class Importer:
                 raise
         await self._plan.run(ImportPlan.warn_of_regrouping, groups)
 
+    async def _plan_delivery(self) -> Additions:
+        """Tell the plan which of its additions the shop has made recently."""
+        quantities = await self._plan.run(ImportPlan.quantities_to_add)
+        if not quantities:
+            return Additions("", {}, 0, 0)
+        found = await self._send(FIND_DELIVERED_LINES(quantities=quantities))
+        return await self._plan.run(ImportPlan.plan_delivery, self._key, found.lines)
+
     async def _identify_shop(self) -> None:
-        """Fetch the shop's id, if the file needs its records or has dated sales.
+        """Fetch the shop's id, if the file needs its records or this release's calls.
 
         It stays unknown until a rolling upgrade has ended. The file is then imported
         as in the previous release.
@@ -250,6 +275,7 @@ class Importer:
             may_be_outdated
             or await self._plan.run(ImportPlan.has_digests)
             or await self._plan.run(ImportPlan.has_scheduled_sales)
+            or await self._plan.run(ImportPlan.has_additions)
         ):
             return
         try:
@@ -398,6 +424,24 @@ class Importer:
             sent += sum(part.size for part in parts)
             self._progress(Progress("uploading", sent, summary.to_send))
         return next(numbers)
+
+    async def _add_stock(self, additions: Additions) -> bool:
+        """Add the file's units. Return False if it must be compared again first."""
+        batch, quantities, add_again, _ = additions
+        if not quantities:
+            return True
+        self.is_adding_stock = True
+        try:
+            await self._send_raw(
+                ADD_DELIVERY(batch=batch, quantities=quantities, add_again=add_again)
+            )
+        except ApiError as error:
+            if error.code != "conflict":
+                message = f"{error.message.rstrip('.')}. {STOCK_IN_DOUBT}."
+                raise ApiError(error.code, message, error.details) from None
+            # Somebody else has just added the same delivery.
+            self.is_adding_stock = False
+        return self.is_adding_stock
 
     async def _record_values(self) -> bool:
         """Record the file's prices and stock. Return False if the shop has failed."""

@@ -126,6 +126,7 @@ def _raise_errors(report: Report) -> None:
         columns = notice.options.get("columns")
         if (
             notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"}
+            or notice.options.keys() & {"add_again", "omit_added"}
             or ("prices" in notice.options and not notice.warning)
             or notice.options.get("omit_zero_prices") == "false"
             or notice.text.startswith(SIMILAR_ID.text)
@@ -208,6 +209,10 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         all_cells=parsed.all_cells,
         ignore_tax=parsed.ignore_tax,
         update_options=parsed.update_options,
+        signed_stock=parsed.signed_stock,
+        add_again=parsed.add_again,
+        omit_added=parsed.omit_added,
+        content_from_options=parsed.content_from_options,
     )
     # With several sheets, each has its own --columns. Otherwise the last --columns
     # counts, as with any repeated option.

@@ -10,6 +10,7 @@ import msgspec
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.importer.importer import (
+    STOCK_IN_DOUBT,
     Importer,
     ImportResult,
     PlanRunner,
@@ -131,8 +132,12 @@ class CatalogueUpload(Importer):
         except UnreadableFile as error:
             raise ToolError(f"{name}: {error}; {state}") from None
         except ApiError as error:
+            if self.is_adding_stock:
+                raise ToolError(error.message) from None
             raise ToolError(f"{error.message.rstrip('.')}; {state}") from None
         except OSError as error:
+            if self.is_adding_stock:
+                raise ToolError(f"{error}. {STOCK_IN_DOUBT}.") from None
             if self.is_committing:
                 state = "the import may or may not have happened: run it again"
             raise ToolError(f"{error}; {state}") from None

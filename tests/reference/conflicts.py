@@ -158,6 +158,13 @@ CAUSES: Final = (
         "preorder_changed too_few_units",
     ),
     Cause(
+        "add_delivery",
+        "shop.catalogue.deliveries:_ALREADY_ADDED",
+        "Another delivery has added the same quantity to one of the items within the"
+        " last day, and `add_again` does not allow for it",
+        "already_added",
+    ),
+    Cause(
         "update_inventory",
         "shop.catalogue.rules:STOCK_TOO_SMALL",
         "The stock would fall below 0",

@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 WeightUnit = Literal["g", "kg", "oz", "lb"]
 
+SignedStock = Literal["add", "set"]
+
 RowRanges = tuple[tuple[int, int], ...]
 """The first and the last number of each range of rows."""
 
@@ -63,6 +65,12 @@ class ImportOptions:
     :ivar ignore_tax: whether to ignore the file's tax rates and classes.
     :ivar update_options: whether products that are already in the shop get the
         options and variants that new ones would.
+    :ivar signed_stock: whether a stock such as +12 is added or set. With None, it is
+        set, and the report asks.
+    :ivar add_again: the report's value for adding a recent delivery once more, or 0.
+    :ivar omit_added: whether to leave out the quantities that were recently added.
+    :ivar content_from_options: whether an option such as 250 g becomes the net content
+        of an item that has none.
     :ivar corrections: the user's replacements for the text of certain cells.
     :ivar preview: whether the report or the error is to show the file's first rows.
     """
@@ -87,6 +95,10 @@ class ImportOptions:
     all_cells: bool = False
     ignore_tax: bool = False
     update_options: bool = False
+    signed_stock: SignedStock | None = None
+    add_again: int = 0
+    omit_added: bool = False
+    content_from_options: bool = False
     inferred_prices: PriceReading | None = None
     timezone: str = "UTC"
 

@@ -153,7 +153,8 @@ def choose_tables(tables: Sequence[Table], options: ImportOptions) -> list[Table
     with_amounts = [
         table
         for table in usable
-        if table.header.source or table.header.positions.keys() & {"price", "stock"}
+        if table.header.source
+        or table.header.positions.keys() & {"price", "stock", "add_stock"}
     ]
     likeliest = sorted(
         visible,

@@ -23,6 +23,7 @@ from cartnet.importer.plan.changes import (
     is_stock_ignored,
 )
 from cartnet.importer.plan.damage import SimilarIds
+from cartnet.importer.plan.delivery import Delivery
 from cartnet.importer.plan.items import ItemChecker
 from cartnet.importer.plan.old_cells import OldCells
 from cartnet.importer.plan.option_items import RETIRED, OptionItems, RetiredItem
@@ -35,6 +36,7 @@ from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.parsed_file import IMPORT_BAD_ROWS_SHOWN_MAX, ParsedFile
 from cartnet.importer.products.scratch import DiskMap
+from cartnet.importer.products.values.option_amounts import find_net_content
 from cartnet.importer.products.values.stock import infers_tracking
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.commands import StagedItem
@@ -77,6 +79,13 @@ _BROUGHT_BACK: Final = Note(
     " are no longer for sale, delete their rows",
     is_warning=True,
 )
+
+_CONTENT_OFFERED: Final = Note(
+    "The options of {items} look like amounts. As their net content, they would show a"
+    " price per kilogram or litre",
+    option=("content_from_options", "true"),
+)
+_CONTENT_TAKEN: Final = Note("The net content of {items} is taken from their options")
 
 _LOOKUPS_AT_ONCE: Final = 32
 _ITEMS_PER_STEP: Final = 10_000
@@ -159,6 +168,7 @@ class Comparison:
     ) -> None:
         self._is_upgraded = is_upgraded
         self.old_cells = OldCells(parsed, scratch)
+        self.delivery = Delivery(parsed, is_upgraded=is_upgraded)
         self._drops_old_cells = shop_id is not None
         self.prices = PriceChanges(parsed, decimals)
         self.wrongly_removed: tuple[str, str] | None = None
@@ -368,6 +378,7 @@ class Comparison:
             if was_removed:
                 self._checker.findings.add(_BROUGHT_BACK, row)
             self.valid_rows += 1
+            item = self.delivery.keep_stock(row, old, item)
             item = self._checker.adapt(row, old, item)
             item = self._checker.classify(row, old, item)
             if old is not None and self._has_options:
@@ -380,6 +391,7 @@ class Comparison:
             if self._drops_old_cells:
                 item = self.old_cells.drop(row, old, item)
             item = self._checker.update_sale(row, item, is_upgraded=self._is_upgraded)
+            item = self._offer_net_content(row, old, item)
             changes = changed_fields(old, item)
             if old is not None and "price" in changes and self._matches_chosen_names:
                 self._repriced_by_name.add(row, row)
@@ -391,11 +403,37 @@ class Comparison:
                 self._checker.check(row, old, changes)
             if old is not None and "group" in changes:
                 self.regrouped.add(row, old.group, changes["group"])
-            if old is None and "stock" not in changes:
+            units = self.delivery.quantity_of(row)
+            if old is None and units is not None:
+                changes.setdefault("stock", 0)
+            elif old is None and "stock" not in changes:
                 changes["stock"] = self._stock or 0
                 if self._stock is None and item.track_stock is not False:
                     self._unstocked.add(row, row)
             self._record(row, item.item, old, changes)
+            if units:
+                outcome = _outcome(item.item, old, changes, self._decimals)
+                self.delivery.add(row, old, changes, outcome)
+
+    def _offer_net_content(
+        self, row: int, old: DescribedItem | None, item: StagedItem
+    ) -> StagedItem:
+        """Offer an amount in the options as the net content, if the item has none."""
+        # Of the shop's own export, only the edited cells are left by now.
+        is_unedited = self._parsed.header.is_own_export and not item.options
+        named = old if old and is_unedited else item
+        has_content = item.net_content or (old and old.net_content)
+        if has_content or not (named.options or named.option):
+            return item
+        values = [*(named.options or {}).values()] or (named.option or "").split(" / ")
+        title = item.title or item.group or (old and (old.title or old.group)) or ""
+        if not (content := find_net_content(title or named.name or "", values)):
+            return item
+        if not self._parsed.options.content_from_options:
+            self._checker.findings.add(_CONTENT_OFFERED, row, content)
+            return item
+        self._checker.findings.add(_CONTENT_TAKEN, row, content)
+        return msgspec.structs.replace(item, net_content=content)
 
     def _was_removed(self, row: int, item_id: str) -> bool:
         """Return whether a missing item is known as removed, or else note its id."""
@@ -511,6 +549,7 @@ class Comparison:
         yield from self.prices.notices()
         yield from self._checker.findings.notices()
         yield from self.old_cells.findings.notices()
+        yield from self.delivery.findings.notices()
         yield from self._source.findings.notices()
         yield from self._spellings.notices()
         if self._unstocked.count:

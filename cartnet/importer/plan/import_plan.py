@@ -47,6 +47,8 @@ if TYPE_CHECKING:
 
     from cartnet.base.currencies import Currency
     from cartnet.importer.fields.context import ImportOptions
+    from cartnet.importer.plan.delivery import Additions
+    from cartnet.shop.catalogue.deliveries import DeliveredLine
 
 _CLASSES_SHOWN: Final = 20
 _JSON_DELIMITERS: Final = b'",[]{}'
@@ -158,6 +160,9 @@ class ImportPlan:
     def has_scheduled_sales(self) -> bool:
         return not self._slugs and self.parsed.has_scheduled_sales
 
+    def has_additions(self) -> bool:
+        return not self._slugs and self.parsed.has_additions
+
     def has_digests(self) -> bool:
         """Return whether the file is an export for editing."""
         tables = () if self._slugs else self.parsed.tables
@@ -266,6 +271,15 @@ class ImportPlan:
         """Take the groups that the shop's sales and discount codes name."""
         self._comparison.regrouped.warn(set(named_groups))
 
+    def quantities_to_add(self) -> dict[str, int]:
+        """Return the units that the file adds to the stock of each item."""
+        return {} if self._slugs else self._comparison.delivery.quantities
+
+    def plan_delivery(self, key: str, delivered: Sequence[DeliveredLine]) -> Additions:
+        """Return the units to add. See :meth:`Delivery.use` for the arguments."""
+        self._comparison.delivery.use(key, delivered)
+        return self._comparison.delivery.additions()
+
     def summary(self) -> Summary:
         """Return the result of the comparison.
 
@@ -322,6 +336,11 @@ class ImportPlan:
                 notices.append(self._request_for_columns())
             text = "You can skip the rows with errors, and import the others."
             notices.append(Notice(text, {"skip_bad_rows": "true"}))
+        delivery = self._comparison.delivery if self._has_compared else None
+        if delivery and not errors.count and (question := delivery.question()):
+            errors = Sample[Remark]()
+            errors.add(0, question[0])
+            notices += question[1]
         if parsed.has_repeated_ids:
             text = (
                 "If rows with the same SKU are different products, you can import them"
@@ -341,7 +360,8 @@ class ImportPlan:
             if header.source == "WooCommerce" and not has_slugs:
                 notices += [NO_SLUGS] if self.summary().counts.added else []
             if (self._options.preview and not question) or not errors.count:
-                outcomes = self._comparison.outcomes.first
+                others = self._comparison.outcomes.first
+                outcomes = self._comparison.delivery.outcomes(others)
         return Report(
             name,
             parsed.format,

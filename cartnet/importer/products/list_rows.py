@@ -269,7 +269,9 @@ class ListRows:
         names = ("id", "sku") if self._has_ids else ("name",)
         roles = ("price", "option", "name_suffix", *names)
         telling = [at for role in roles for at in positions.get(role, ())]
-        shared = self._used.difference(positions.get("stock", ()))
+        shared = self._used.difference(
+            positions.get("stock", ()), positions.get("add_stock", ())
+        )
         prices = positions["price"] if self._header.variants else ()
 
         def select_covered(columns: range) -> list[int]:
@@ -304,7 +306,9 @@ class ListRows:
             if not _ZERO.fullmatch(str(cell))
         }
         texts = set(filled.values())
-        has_no_amount = not (is_number(price) or is_number(row.text("stock")))
+        has_no_amount = not any(
+            map(is_number, (price, row.text("stock"), row.text("add_stock")))
+        )
         # A row with an id and one more value updates an item, so it is no heading. That
         # holds even if the value is 0 or equals the id.
         is_update = bool(label) and not row.skip_reason and price not in texts

@@ -206,6 +206,7 @@ class OptionReader:
     ) -> Note | None:
         """Allow a row ``count`` variants, or else return a note that says why not."""
         cells = "".join(each.text("stock") for each in (row.row, *row.parents[:1]))
+        cells += row.row.text("add_stock")
         # A stock of 0 may also come from a word such as "OutOfStock".
         if item.stock or (item.stock == 0 and any(map(str.isdigit, cells))):
             return _COUNTED

@@ -64,6 +64,10 @@ class ParsedFile:
     :ivar has_tax: whether any item has a tax rate or a tax class.
     :ivar has_rows_without_digest: whether cartnet's export lacks a valid digest in any
         row.
+    :ivar has_additions: whether any row adds stock.
+    :ivar has_column_of_additions: whether such a row is in a sheet with the column
+        ``add_stock``.
+    :ivar additions: the units that each row adds to its item's stock, by position.
     :ivar edits: the edits in each row that has a valid digest, by position.
     :ivar exporters: the hash of the shop that each of those digests names, if any.
     :ivar dated_terms: the amounts and dates of each sale that has a start, by position.
@@ -83,6 +87,7 @@ class ParsedFile:
         self.options = tables[0].options
         self.table = table
         self.edits = DiskMap[Edits](scratch, "edits")
+        self.additions = DiskMap[int](scratch, "additions")
         self.exporters = DiskMap[str](scratch, "exporters")
         self.dated_terms = DiskMap[str](scratch, "dated_terms")
         # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.
@@ -100,6 +105,8 @@ class ParsedFile:
         self.columns: tuple[Column, ...] = ()
         self.columns_left_out: tuple[str, ...] = ()
         self.has_tax = False
+        self.has_column_of_additions = False
+        self.has_additions = False
         self.has_rows_without_digest = False
         self.has_scheduled_sales = False
         self.shipping_classes: set[str] = set()

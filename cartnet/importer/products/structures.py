@@ -37,7 +37,7 @@ _PRICE_ROLES: Final = frozenset(
 _OWN_ROLES: Final = frozenset(
     (
         *("id", "sku", "chosen id", "token", "kind", "own picture", "surcharge"),
-        *("stock", "track_stock", "in stock", "availability"),
+        *("stock", "add_stock", "track_stock", "in stock", "availability"),
         *("option", "option 1", "option 2", "option 3", "options", "variant title"),
         *("option values", "gtin", "net_content", "taxable", "tax class"),
         *("preorder_date", "variant_position"),

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX, STOCK_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.columns.column_contents import ColumnContents
 from cartnet.importer.fields.columns.column_names import FIELD_OF
@@ -37,6 +37,7 @@ from cartnet.importer.products.parsed_file import COLUMN_OF, ParsedFile
 from cartnet.importer.products.prices.reader import PriceReader
 from cartnet.importer.products.scratch import DiskList
 from cartnet.importer.products.values.shipping import local_weight_unit
+from cartnet.importer.products.values.stock import take_addition
 from cartnet.importer.products.values.values import read_fields
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Row
@@ -68,6 +69,15 @@ _INEXACT_COPY: Final = Note(
     " SKU as separate products",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
+)
+_ADDED_UP: Final = Note(
+    "These products are listed more than once, so the units to add were summed",
+    is_warning=True,
+)
+_NOT_ADDED: Final = Note(
+    "The units in these rows are not added, because the rows are not those of an item"
+    " with its own stock",
+    is_warning=True,
 )
 _MERGEABLE: Final = Note(
     "These rows repeat the name and the price of an earlier row. They are imported as"
@@ -307,6 +317,8 @@ class TableReader:
         parsed = self._parsed
         item_row = self._completer.complete(row)
         if item_row is None:
+            if row.text("add_stock"):
+                row.notes.append(_NOT_ADDED)
             if not row.error:
                 self._leave_out(row)
             return
@@ -320,7 +332,7 @@ class TableReader:
                 row.texts["tax"] += "%"
         # A malformed row still reserves its id, so that correcting it later changes no
         # other row's id.
-        item = None if row.error else self._item(item_row)
+        item, units = (None, None) if row.error else self._item(item_row)
         if item and item.price == 0 and self._context.options.omit_zero_prices:
             row.skip_reason, row.notes = "its price is 0", [_FREE_OMITTED]
             self._leave_out(row)
@@ -347,10 +359,13 @@ class TableReader:
             parsed.choices[str(position)] = choices
         if first is not None and (copy := self._find_copy(item_row, item, first)):
             parsed.table.invalidate(position)
-            parsed.add_note(*copy)
+            note, original = copy
+            parsed.add_note(note if units is None else _ADDED_UP, original)
+            self._add_units(original, units)
         elif first is not None and not self._renames_repeats:
             self._reject_repeat(item_row.id, item, position, first)
         elif item is not None:
+            self._add_units(position, units)
             parsed.has_tax |= bool(item.tax_class or item.tax)
             parsed.has_scheduled_sales |= bool(item.scheduled_sale)
             if item.shipping_class and len(parsed.shipping_classes) < _CLASSES_KEPT:
@@ -371,6 +386,16 @@ class TableReader:
                 parsed.has_rows_without_digest = True
             for note in dict.fromkeys(row.notes):
                 parsed.add_note(note, position, item_row.id)
+
+    def _add_units(self, position: int, units: int | None) -> None:
+        """Count units that the item at a position gets, if there are any."""
+        if units is None:
+            return
+        parsed, key = self._parsed, str(position)
+        total = (parsed.additions.get(key) or 0) + units
+        parsed.additions[key] = min(max(total, -STOCK_MAX), STOCK_MAX)
+        parsed.has_additions = True
+        parsed.has_column_of_additions |= "add_stock" in self._header.positions
 
     def _find_copy(
         self, item_row: ItemRow, item: StagedItem | None, first: int
@@ -427,8 +452,8 @@ class TableReader:
                     return  # Further sheets are compared with the first row too.
         parsed.table.invalidate(first)
 
-    def _item(self, item_row: ItemRow) -> StagedItem | None:
-        """Convert a row, or else record its error."""
+    def _item(self, item_row: ItemRow) -> tuple[StagedItem | None, int | None]:
+        """Return a row's item and the units that it adds, or else record its error."""
         try:
             if broken := next((each for each in item_row.parents if each.error), None):
                 raise InvalidCell("", f"its product's row {broken.row} cannot be read")
@@ -443,6 +468,7 @@ class TableReader:
                     " from; give the row a SKU or another name",
                 )
             self._check_optional_stock(item_row.row)
+            units = take_addition(item_row, self._context)
             price, former_price, sale, terms = self._prices.convert(item_row)
             fields = read_fields(item_row, self._context)
         except InvalidCell as error:
@@ -450,15 +476,16 @@ class TableReader:
                 return self._item(item_row)
             position = self._position(item_row.row)
             self._parsed.add_error(position, error.role or None, str(error))
-            return None
+            return None, None
         if terms:
             self._parsed.dated_terms[str(self._position(item_row.row))] = terms
         has_option = item_row.label or fields.get("options")
         if self._has_guessed_groups and item_row.group and not has_option:
             item_row.row.notes.append(_GROUP_WITHOUT_OPTION)
-        return StagedItem(
+        item = StagedItem(
             price=price, compare_at_price=former_price, scheduled_sale=sale, **fields
         )
+        return item, units
 
     def _check_optional_stock(self, row: ProductRow) -> None:
         """Reject a cell under a title such as "In stock", unless it is a quantity.

@@ -38,7 +38,7 @@ from cartnet.shop.carts import calls as carts_calls
 from cartnet.shop.carts import machine as carts_machine
 from cartnet.shop.carts.handlers import CartHandlers
 from cartnet.shop.catalogue import calls as catalogue_calls
-from cartnet.shop.catalogue import last_imports, picture_copies
+from cartnet.shop.catalogue import deliveries, last_imports, picture_copies
 from cartnet.shop.catalogue import machine as catalogue_machine
 from cartnet.shop.catalogue.handlers import CatalogueHandlers
 from cartnet.shop.catalogue.routes import CatalogueRoutes
@@ -585,6 +585,12 @@ FEATURES: Final = (
         inventory=picture_copies.INVENTORY,
     ),
     Feature("catalogue", last_imports.CALLS, inventory=last_imports.INVENTORY),
+    Feature(
+        "catalogue",
+        deliveries.CALLS,
+        inventory=deliveries.INVENTORY,
+        in_inventory=lambda i: deliveries.serve(i.dispatcher),
+    ),
     Feature(
         "shopping",
         (shop_info.GET_SHOP,),

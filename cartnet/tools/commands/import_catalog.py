@@ -189,6 +189,31 @@ def add_parser(commands: Subparsers) -> None:
         help="give existing products the options and variants that new ones would get",
     )
     parser.add_argument(
+        "--content-from-options",
+        action="store_true",
+        help="use an option such as 250 g as the net content of an item that has none",
+    )
+    parser.add_argument(
+        "--signed-stock",
+        choices=("add", "set"),
+        help="whether a stock such as +12 or -3 is added to the present stock, or"
+        " replaces it [default: set]",
+    )
+    repeated = parser.add_mutually_exclusive_group()
+    repeated.add_argument(
+        "--add-again",
+        type=integer_between(0, STOCK_MAX),
+        default=0,
+        metavar="N",
+        help="add a delivery although it was added within the last day; the refusal"
+        " gives N, which works only once",
+    )
+    repeated.add_argument(
+        "--omit-added",
+        action="store_true",
+        help="leave out the quantities that were added within the last day",
+    )
+    parser.add_argument(
         "--all-cells",
         action="store_true",
         help="import even the unedited cells of this shop's export, and the prices and"

@@ -76,6 +76,10 @@ PARAMETERS: Final = (
     "all_cells",
     "ignore_tax",
     "update_options",
+    "content_from_options",
+    "signed_stock",
+    "add_again",
+    "omit_added",
 )
 _REPEATABLE: Final = frozenset(
     ("sheet", "header_row", "columns", "omit_rows", "correct")
@@ -107,6 +111,7 @@ class CatalogueFileHandlers:
         check, replace, shows_progress = (
             _parse_flag(query, each) for each in ("check", "replace", "progress")
         )
+        key = request.getHeader("Idempotency-Key")
         name, clock = query.get("name") or "the file", self._environment.clock
         # An import continues if the client disconnects. A preview stops, because nobody
         # would see its result.
@@ -115,7 +120,7 @@ class CatalogueFileHandlers:
             shop = ShopClient(self._calls, clock, request)
             await require_catalogue_permission(shop)
             work = self._import(
-                shop, file, name, options, status.update, check, replace
+                shop, file, name, options, status.update, check, replace, key
             )
             if not shows_progress:
                 return respond(request, msgspec.json.encode(await work))
@@ -146,6 +151,7 @@ class CatalogueFileHandlers:
         on_progress: Callable[[Progress], None],
         check: bool = False,
         replace: bool = False,
+        key: str | None = None,
     ) -> Report:
         from cartnet.importer.fields.preview import UnreadableWithPreview
         from cartnet.importer.importer import Importer, read_plan
@@ -167,7 +173,7 @@ class CatalogueFileHandlers:
             ) as plan:
                 await read_plan(plan, on_progress)
                 run_id = environment.token_bytes(16).hex()
-                importer = Importer(shop, plan, run_id, on_progress)
+                importer = Importer(shop, plan, run_id, on_progress, key)
                 report = (
                     await importer.run(name, replace=replace, dry_run=check)
                 ).report
@@ -292,23 +298,20 @@ async def require_catalogue_permission(shop: ShopClient) -> None:
 
 def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
     from cartnet.importer.fields.cells.money import PriceReading
-    from cartnet.importer.fields.context import ImportOptions, WeightUnit
+    from cartnet.importer.fields.context import ImportOptions, SignedStock, WeightUnit
     from cartnet.importer.fields.options import with_layout
 
-    stock = query.get("stock")
     prices: Any = None
     if "prices" in query:
         prices = require_one_of("prices", query["prices"], get_args(PriceReading))
     weights: Any = None
     if "weights" in query:
         weights = require_one_of("weights", query["weights"], get_args(WeightUnit))
-    if stock is not None and not (stock.isdecimal() and int(stock[:12]) <= STOCK_MAX):
-        raise ApiError(
-            "bad_request",
-            f"stock must be an integer from 0 to {STOCK_MAX}, not {quote_value(stock)}",
-        )
+    signed: Any = query.get("signed_stock")
+    if signed is not None:
+        require_one_of("signed_stock", signed, get_args(SignedStock))
     options = ImportOptions(
-        stock=None if stock is None else int(stock),
+        stock=_parse_count(query, "stock"),
         prices=prices,
         weights=weights,
         skip_bad_rows=_parse_flag(query, "skip_bad_rows"),
@@ -325,6 +328,10 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         all_cells=_parse_flag(query, "all_cells"),
         ignore_tax=_parse_flag(query, "ignore_tax"),
         update_options=_parse_flag(query, "update_options"),
+        content_from_options=_parse_flag(query, "content_from_options"),
+        signed_stock=signed,
+        add_again=_parse_count(query, "add_again") or 0,
+        omit_added=_parse_flag(query, "omit_added"),
         preview=_parse_flag(query, "preview"),
     )
     try:
@@ -339,6 +346,17 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         )
     except UnreadableFile as error:
         raise ApiError("bad_request", str(error)) from None
+
+
+def _parse_count(query: Mapping[str, str], name: str) -> int | None:
+    if (text := query.get(name)) is None:
+        return None
+    if not (text.isdecimal() and int(text[:12]) <= STOCK_MAX):
+        expected = f"an integer from 0 to {STOCK_MAX}"
+        raise ApiError(
+            "bad_request", f"{name} must be {expected}, not {quote_value(text)}"
+        )
+    return int(text)
 
 
 def _parse_flag(query: Mapping[str, str], name: str, default: str = "false") -> bool:

@@ -227,6 +227,28 @@ FILE_ROUTES: Final = (
                 "description": "give existing products the options and variants that"
                 " new ones would get",
             },
+            "content_from_options": {
+                **_FLAG,
+                "description": "use an option such as `250 g` as the net content of an"
+                " item that has none",
+            },
+            "signed_stock": {
+                "enum": ["add", "set"],
+                "description": "whether a stock such as `+12` or `-3` is added to the"
+                " present stock, or replaces it, which is the default",
+            },
+            "add_again": {
+                "type": "integer",
+                "minimum": 0,
+                "maximum": STOCK_MAX,
+                "description": "add a delivery although it was added within the last"
+                " day. A notice of the refusal gives the value, which works only once",
+            },
+            "omit_added": {
+                **_FLAG,
+                "description": "leave out the quantities that were added within the"
+                " last day",
+            },
             "skip_bad_rows": {
                 **_FLAG,
                 "description": "list the rows that cannot be read in `bad_rows`, and"

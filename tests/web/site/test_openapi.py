@@ -76,6 +76,8 @@ BODIES: dict[str, Any] = {
     "change_product_review": {"reply": "Thank you."},
     "remove_redirect": {"source": "/a"},
     "record_last_imports": {"items": [{"item": "A", "stock": 1}]},
+    "add_delivery": {"batch": "b", "quantities": {"A": 1}},
+    "find_delivered_lines": {"quantities": {"A": 1}},
     "find_picture_copies": {"urls": ["https://a.example/a"]},
     "use_picture_copy": {
         "url": "https://a.example/a",

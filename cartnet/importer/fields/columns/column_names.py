@@ -53,11 +53,12 @@ Field = Literal[
     "seo_description",
     "scheduled_sale",
     "available_from",
+    "add_stock",
 ]
 """A field that a column can hold. Previews publish this list, so new fields go last.
 
-``sale_price``, ``visible`` and ``name_suffix`` are not stored: they affect an item's
-prices, its field ``hidden`` and its name.
+``sale_price``, ``visible``, ``name_suffix`` and ``add_stock`` are not stored: they
+affect an item's prices, its field ``hidden``, its name and its stock.
 """
 
 FIELDS: Final[tuple[Field, ...]] = get_args(Field)
@@ -87,7 +88,10 @@ overlong name, description, category or option is shortened.
     have a time, as in ``2030-06-01T08:00``, which is in UTC if it ends in ``Z``.
 :column stock: A number, which is rounded down. ``10+`` counts as 10. ``yes``,
     ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
-    mean 0.
+    mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers.
+:column add_stock: A whole number of units to add to the stock, or to take away if it is
+    negative. Rows with the same SKU add up. If a file fills this column, its ``stock``
+    applies only to new products. Nothing is added to pre-orders and untracked items.
 :column visible, hidden, track_stock, requires_shipping: Yes or no. The titles
     ``Published``, ``Active`` and ``Status`` mean ``visible``, and ``Archived`` means
     ``hidden``.
@@ -143,7 +147,9 @@ overlong name, description, category or option is shortened.
     the cells that you have edited.
 """
 
-_LAST_FIELDS: Final = FIELDS[FIELDS.index("extra_categories") :]
+_LAST_FIELDS: Final = FIELDS[
+    FIELDS.index("extra_categories") : FIELDS.index("add_stock")
+]
 
 EXPORTED_FIELDS: Final = (*FIELDS[: FIELDS.index("sale_price")], *_LAST_FIELDS)
 """All columns of cartnet's own export.
@@ -229,6 +235,7 @@ _TITLES_BY_ROLE: Final = {
     "|quantidade|voorraad|aantal|stan magazynowy|stan|ilosc|magazyn|lagersaldo|antal"
     "|lagerbeholdning|sklad|mnozstvi|остаток|запасы|количество|склад|keszlet|stok"
     "|miktar|αποθεμα|在庫数|在庫|数量|库存|庫存|재고|สต็อก|จำนวน|остатки",
+    "add_stock": "add stock|add to stock|stock to add",
     "description": "description|body|body html|product description|long description"
     "|item description|sale description|sales description|beschreibung"
     "|produktbeschreibung|artikelbeschreibung|langtext|descripcion|descrizione"

@@ -62,6 +62,7 @@ _WEIGHT: Final = re.compile(
 
 _FIELDS_OF_ONE_ITEM: Final = (
     "stock",
+    "add_stock",
     "gtin",
     "sale_price",
     "scheduled_sale",

@@ -50,7 +50,9 @@ class UnknownColumns:
         may_lose_tax = (is_list or header.source == "WooCommerce") and not ignore_tax
         self._tax_candidates = header.unknown if may_lose_tax else {}
         self._tax_example = ""
-        lacks_stock = is_list and not ("stock" in header.positions or "stock" in named)
+        lacks_stock = is_list and not (
+            header.positions.keys() & {"stock", "add_stock"} or "stock" in named
+        )
         for position, name in header.unknown.items():
             title = header.titles[position]
             if self._is_in_other_currency(title):

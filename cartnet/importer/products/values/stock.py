@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number, without_float_error
-from cartnet.importer.fields.product_rows import as_number
+from cartnet.importer.fields.product_rows import Note, as_number
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
 
@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.context import Context
     from cartnet.importer.fields.product_rows import ProductRow
     from cartnet.importer.products.completion import ItemRow
+    from cartnet.importer.rows.sheets import Cell
 
 _AVAILABLE: Final = frozenset(
     "instock unlimited infinite ∞ availablefororder limitedavailability unbegrenzt"
@@ -53,6 +54,15 @@ Only one of the groups matches, and it holds the number to use.
 """
 
 _FEW: Final = re.compile(r"(?:<=?|≤|under|less than|unter|weniger als) ?(?![01]\Z)\d+")
+
+_SIGNED: Final = re.compile(r"[+−-] ?[0-9]")
+_EXACT: Final = re.compile(r"[+−-]? ?[0-9][0-9.,\s'’]*")
+_AMBIGUOUS: Final = re.compile(r"[+−-]? ?[0-9]{1,3}[.,][0-9]{3}")
+_PLUS: Final = Note(
+    'A stock such as "+12" was read as a stock of 12, and not as 12 more units',
+    is_warning=True,
+    option=("signed_stock", "add"),
+)
 
 _HINT: Final = "correct the cell, or ignore the stock column"
 _WORD_SEPARATORS: Final = re.compile(r"[\s_-]+")
@@ -125,6 +135,49 @@ def read_stock(item: ItemRow, context: Context) -> Stock:
         )
         row.note(f"{text}, because cartnet takes no backorders", is_warning=not units)
     return Stock(units, True if units is not None or row.text("tracker") else None)
+
+
+def take_addition(item: ItemRow, context: Context) -> int | None:
+    """Return the units that a row adds to the stock, if it has a cell for that.
+
+    A signed stock that is to be added moves to the role ``add_stock``.
+
+    :raises InvalidCell: if the cell is not a whole number.
+    """
+    row, choice, role = item.row, context.options.signed_stock, "add_stock"
+    is_shared = row.share is not None and bool(item.parents)
+    stock = (item.parents[0] if is_shared else row).text("stock").strip()
+    if choice is None and stock.startswith("+"):
+        row.notes.append(_PLUS)
+    elif choice == "add" and _SIGNED.match(stock):
+        if is_shared or "location stock" in row.lists or row.text("add_stock"):
+            reason = "enter the units of each variant in a column titled Add stock"
+            raise InvalidCell("stock", f"{quoted(stock)} cannot be added: {reason}")
+        role = "stock"
+    if row.text(role).strip().lower() in ("", *_BLANKS):
+        return None
+    try:
+        units = _parse_addition(row.number(role))
+    except ValueError as error:
+        raise InvalidCell(role, str(error)) from None
+    row.texts["add_stock"] = row.texts.pop(role)
+    return units
+
+
+def _parse_addition(cell: Cell) -> int:
+    """Return an exact number of units. Unlike a stock, it cannot be an estimate."""
+    figure = _PIECES.sub("", cell.lower()) if isinstance(cell, str) else cell
+    if isinstance(figure, str) and _AMBIGUOUS.fullmatch(figure):
+        raise ValueError(
+            f"the separator in {quoted(cell)} may mark decimals or thousands: write the"
+            " number without it"
+        )
+    if isinstance(figure, str) and not _EXACT.fullmatch(figure):
+        raise ValueError(f"expected a whole number such as 12, not {quoted(cell)}")
+    units = without_float_error(parse_number(figure).value)
+    if units != int(units) or abs(units) >= STOCK_MAX:
+        raise ValueError(f"expected a whole number such as 12, not {quoted(cell)}")
+    return int(units)
 
 
 def _is_marked_sold_out(row: ProductRow, header: Header) -> bool:

@@ -1,0 +1,244 @@
+"""Files that add units to the stock."""
+
+from __future__ import annotations
+
+from contextlib import closing
+from io import BytesIO
+
+import pytest
+
+from cartnet.base import versions
+from cartnet.base.currencies import Currency
+from cartnet.base.errors import ApiError
+from cartnet.importer.fields.context import ImportOptions
+from cartnet.importer.importer import Importer, read_plan
+from cartnet.importer.plan import delivery
+from cartnet.shop.catalogue import deliveries
+from cartnet.tools.catalogue_upload import call_directly, run_blocking
+from cartnet.web.files.plan_runners import PlanHost
+from tests.importer.importing_shop import ImportingShop, texts
+
+CATALOGUE = "id,name,price,stock\ntea,Tea,4.00,5\nmug,Mug,9.00,2\n"
+DELIVERY = "SKU,Add stock\ntea,12\nmug,3\n"
+
+
+class Shop(ImportingShop):
+    """:ivar before: a function to call just before the next ``add_delivery``.
+    :ivar loses_response: whether that call takes effect, but then fails.
+    """
+
+    before = None
+    loses_response = False
+
+    async def call_all(self, calls):
+        is_delivery = any(each.name == "add_delivery" for each in calls)
+        if is_delivery and (before := self.before):
+            self.before = None
+            before()
+        responses = await super().call_all(calls)
+        if is_delivery and self.loses_response:
+            self.loses_response = False
+            return [ApiError("unavailable", "The group has no leader.")]
+        return responses
+
+    def try_import(self, text, *, key=None, dry_run=False, **options):
+        """Import a file, and return the report even if it has errors."""
+        file, chosen = BytesIO(text.encode()), ImportOptions(**options)
+        plan = PlanHost(file, chosen, Currency(None, 2), self.today, call_directly)
+        with closing(plan):
+            run_blocking(read_plan(plan, lambda _: None))
+            run_id = f"run{next(self._runs)}"
+            importer = Importer(self, plan, run_id, lambda _: None, key)
+            running = importer.run("items.csv", replace=False, dry_run=dry_run)
+            return run_blocking(running).report
+
+    def take(self, item, units):
+        self.ask("update_inventory", self.operator, item=item, quantity_change=-units)
+
+    @property
+    def stocks(self):
+        return {item: each.stock for item, each in self.items.items()}
+
+
+@pytest.fixture
+def shop():
+    shop = Shop()
+    shop.import_text(CATALOGUE)
+    return shop
+
+
+def answers(report):
+    return {k: v for each in report.notices for k, v in each.options.items()}
+
+
+@pytest.mark.parametrize(
+    ("text", "columns"),
+    [
+        (DELIVERY, ""),
+        ("Lieferschein 7;;\n\nArtikelnummer;Los;ADD STOCK\ntea;a;12,0\nmug;b;+3", ""),
+        ("SKU,add_stock\ntea,12 Stk\nmug,3\nTotal,15\n", ""),
+        ("SKU,Menge\ntea,12\nmug,3\n", "add_stock=Menge"),
+        ("SKU,Lot,Add stock\ntea,a,6\nmug,a,5\ntea,b,6\nmug,a,-2\n", ""),
+        ("SKU,Add stock\ntea,6\ntea,6\nmug,3\n", ""),
+        ("SKU,Name,Stock,Add stock\ntea,Tea,50,12\nmug,Mug,50,3\n", ""),
+        ("Name,Add stock\nTea,12\nMug,3\n", ""),
+    ],
+)
+def test_units_are_added(shop, text, columns) -> None:
+    report = shop.import_text(text, columns)
+    assert shop.stocks == {"tea": 17, "mug": 5}
+    assert (report.added, report.changed, report.unchanged) == (0, 2, 0)
+
+
+def test_a_preview_shows_the_sums_and_adds_nothing(shop) -> None:
+    report = shop.try_import(DELIVERY, dry_run=True)
+    assert [(i.stock_before, i.stock) for i in report.items] == [(5, 17), (2, 5)]
+    assert (report.changed, report.unchanged, report.notices) == (2, 0, ())
+    shop.import_text(DELIVERY)
+    assert shop.stocks == {"tea": 17, "mug": 5}
+
+
+def test_units_that_leave_during_the_import_stay_gone(shop) -> None:
+    shop.before = lambda: shop.take("tea", 4)
+    shop.import_text(DELIVERY)
+    assert shop.stocks["tea"] == 13
+
+
+def test_an_export_with_a_further_column_undoes_no_sale(shop) -> None:
+    header, mug, tea = shop.export().decode("utf-8-sig").splitlines()
+    shop.take("tea", 4)
+    shop.take("mug", 1)
+    shop.import_text(f"{header},Add stock\n{mug},\n{tea},12\n")
+    assert shop.stocks == {"tea": 13, "mug": 1}
+
+
+def test_a_repeated_delivery_needs_a_consent_that_works_once(shop) -> None:
+    shop.import_text(DELIVERY)
+    refused = shop.try_import("Add stock;SKU\r\n3;mug\r\n12;tea\r\n")
+    assert "This delivery was already added" in texts(refused)
+    assert (refused.imported, answers(refused)["add_again"]) == (False, "1")
+
+    shop.import_text(DELIVERY, add_again=1)
+    assert answers(shop.try_import(DELIVERY, add_again=1))["add_again"] == "2"
+    assert shop.stocks == {"tea": 29, "mug": 8}
+
+
+def test_a_delivery_is_forgotten_after_its_time(shop, monkeypatch) -> None:
+    shop.import_text(DELIVERY)
+    shop.import_text("SKU,Add stock\ntea,1\n")
+    assert shop.try_import(DELIVERY).errors
+    monkeypatch.setattr(deliveries, "DELIVERY_KEPT_SECONDS", 2)
+    shop.run(3)
+    shop.import_text(DELIVERY)
+    assert shop.stocks == {"tea": 30, "mug": 8}
+
+
+def test_a_corrected_file_adds_only_the_rest(shop) -> None:
+    mistyped = DELIVERY.replace("mug", "mgu")
+    assert shop.try_import(mistyped).errors
+    assert shop.stocks == {"tea": 5, "mug": 2}
+    shop.import_text(mistyped, skip_bad_rows=True)
+
+    assert "for 1 of the 2 items: tea" in texts(shop.try_import(DELIVERY))
+    report = shop.import_text(DELIVERY, omit_added=True)
+    assert (shop.stocks, report.changed) == ({"tea": 17, "mug": 5}, 1)
+
+
+@pytest.mark.parametrize("key", [None, "k"])
+def test_a_retry_after_a_lost_response_adds_nothing(shop, key) -> None:
+    shop.loses_response = True
+    with pytest.raises(ApiError, match="may not have been added"):
+        shop.try_import(DELIVERY, key=key)
+    assert shop.try_import(DELIVERY, key=key).imported == bool(key)
+    assert shop.stocks == {"tea": 17, "mug": 5}
+
+
+def test_a_colleague_who_is_faster_causes_the_question(shop) -> None:
+    shop.before = lambda: shop.import_text(DELIVERY)
+    assert "add_again" in answers(shop.try_import(DELIVERY))
+    assert shop.stocks == {"tea": 17, "mug": 5}
+
+
+def test_nothing_is_added_if_an_item_has_just_been_removed(shop) -> None:
+    shop.before = lambda: shop.ask("remove_item", shop.operator, item="tea")
+    with pytest.raises(ApiError, match="There is no item tea"):
+        shop.try_import(DELIVERY)
+    assert shop.stocks == {"mug": 2}
+
+
+def test_new_items_get_their_units_once(shop) -> None:
+    text = "SKU,Name,Price,Stock,Add stock\npot,Pot,7.00,,4\ncup,Cup,3.00,1,4\n"
+    report = shop.import_text(text, stock=100)
+    assert (report.added, report.changed) == (2, 0)
+    shop.import_text(text, omit_added=True)
+    assert (shop.stocks["pot"], shop.stocks["cup"]) == (4, 5)
+
+
+@pytest.mark.parametrize(
+    ("change", "warning"),
+    [
+        ({"track_stock": False}, "not tracked"),
+        ({"preorder_date": "2040-01-01"}, "on pre-order"),
+    ],
+)
+def test_some_items_get_nothing(shop, change, warning) -> None:
+    shop.ask("change_item", shop.operator, item="tea", **change)
+    before = shop.stocks["tea"]
+    assert warning in texts(shop.import_text(DELIVERY))
+    assert shop.stocks == {"tea": before, "mug": 5}
+
+
+def test_negative_numbers_stop_at_zero(shop) -> None:
+    assert "leaves 0" in texts(shop.import_text("SKU,Add stock\ntea,-2\nmug,−3\n"))
+    assert shop.stocks == {"tea": 3, "mug": 0}
+
+
+@pytest.mark.parametrize(
+    "cell", ["2.5", "10+", ">100", "yes", "1.000", "12,000", "4 €", "1e12", "5-10"]
+)
+def test_an_inexact_number_is_an_error(shop, cell) -> None:
+    (error,) = shop.try_import(f"SKU;Add stock\ntea;{cell}\nmug;1\n").errors
+    assert (error.row, error.column) == (2, "Add stock")
+
+
+def test_too_many_items_are_refused(shop, monkeypatch) -> None:
+    monkeypatch.setattr(delivery, "DELIVERY_ITEMS_MAX", 1)
+    assert "split the file" in shop.try_import(DELIVERY).errors[0].reason
+    assert shop.stocks == {"tea": 5, "mug": 2}
+
+
+@pytest.mark.parametrize(
+    ("choice", "stock"), [(None, (12, 0)), ("set", (12, 0)), ("add", (17, 1))]
+)
+def test_a_signed_stock_is_set_unless_chosen_otherwise(shop, choice, stock) -> None:
+    report = shop.import_text("SKU,Stock\ntea,+12\nmug,-1\n", signed_stock=choice)
+    assert (shop.stocks["tea"], shop.stocks["mug"]) == stock
+    assert ("signed_stock" in answers(report)) == (choice is None)
+
+
+def test_an_unsigned_stock_beside_signed_ones_is_set(shop) -> None:
+    shop.import_text("SKU,Stock\ntea,+12\nmug,7\n", signed_stock="add")
+    assert shop.stocks == {"tea": 17, "mug": 7}
+
+
+def test_nothing_is_added_during_an_upgrade() -> None:
+    shop = Shop(versions.OLDEST_SERVED)
+    shop.import_text(CATALOGUE)
+    report = shop.import_text("SKU,Stock,Add stock\ntea,7,12\n")
+    assert "until the shop's upgrade has finished" in texts(report)
+    assert shop.stocks["tea"] == 7
+
+
+def test_amounts_in_options_are_offered_as_the_net_content(shop) -> None:
+    text = (
+        "SKU,Name,Price,Size,Net content\ns,Coffee,5.00,250 g,\n"
+        'm,Coffee,9.00,"0,5 kg",\nl,Coffee,17.00,1kg,990 g\n'
+    )
+    report = shop.import_text(text, "option=Size")
+    assert answers(report)["content_from_options"] == "true"
+    assert shop.items["s"].net_content is None
+
+    shop.import_text(text, "option=Size", content_from_options=True)
+    contents = [shop.items[each].net_content for each in "sml"]
+    assert contents == ["250 g", "0.5 kg", "990 g"]
+    assert "content_from_options" not in answers(shop.import_text(text, "option=Size"))
