@@ -77,7 +77,7 @@ def generate() -> str:
 def read_order_header() -> list[str]:
     """Return the titles in an export of orders that has every optional column."""
     csv_format = order_rows.OrderCsvFormat(
-        ",", ".", ZoneInfo("UTC"), has_moves=True, has_sources=True
+        ",", ".", ZoneInfo("UTC"), has_moves=True, has_sources=True, has_due_dates=True
     )
     text = csv_format.rows([], with_header=True).decode("utf-8-sig")
     return next(csv.reader(text.splitlines()))

@@ -98,7 +98,8 @@ while it waits for a pre-order, or if it was swapped or released after a given t
 """
 
 _IS_OWED: Final = (
-    f"is_trial = 0 AND ({IS_OWED_ON_INVOICE} AND due_at > ?"  # noqa: S608 (made of constants)
+    f"is_trial = 0 AND username <> '{GUEST_PREFIX}'"  # noqa: S608 (made of constants)
+    f" AND ({IS_OWED_ON_INVOICE} AND due_at > ?"
     f" OR {MAY_OWE_ON_DELIVERY} AND delivery = 'shipped'"
     f" AND {PAYMENT_METHOD} = 'on_delivery'"
     " AND NOT EXISTS (SELECT 1 FROM payments WHERE log_index = orders.log_index)"
@@ -107,7 +108,8 @@ _IS_OWED: Final = (
 )
 """The SQL condition for the unpaid orders whose payment fell due after a given time.
 
-A payment on delivery is due when its order is shipped. A test order is no debt.
+A payment on delivery is due when its order is shipped. A test order is no debt, and an
+order that is already erased has no debtor to keep.
 """
 
 _HAS_STEP: Final = (

@@ -235,7 +235,8 @@ RESEND_CONFIRMATION: Final = Call(
     ResendConfirmationArgs,
     "staff",
     "Email an order's confirmation again, to its present address. An `unpaid` order"
-    " gets the request to pay instead. The call needs an idempotency key, and works"
+    " gets the request to pay instead, and an unpaid one with `due_at` a reminder."
+    " The call needs an idempotency key, and works"
     f" {RESENDS_MAX} times for each order",
     PlacedOrder,
     http="POST /orders/{id=order}/confirmation",

@@ -47,6 +47,7 @@ class OrderSearchTests(DatabaseTestCase):
 
         keys = "TABLE s1.remembered_keys UNION TABLE s2.remembered_keys"
         self.assertIn("Ada rang", str(self.connect().execute(keys).fetchall()))
+        await shop.pay(owed)
         await shop.staff("erase_guest", email="ada@example.com")
         self.assertNotIn("Ada rang", str(self.connect().execute(keys).fetchall()))
 

@@ -6,6 +6,8 @@ import pytest
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.shop.customers import guest_data
+from cartnet.shop.orders import rules as orders
 from tests.shop.books.bookshop import GERMANY, Bookshop
 from tests.shop.staff_orders.entries import PHONE_ORDER, cancel, enter, reread
 
@@ -74,10 +76,19 @@ def test_test_order_is_no_debt(shop):
 
 
 @pytest.mark.parametrize("shop", [versions.V14], indirect=True)
-def test_previous_format_erases_a_debtor(shop):
+def test_debtor_whom_the_previous_format_erased_stays_erased(shop):
     order = ship(shop, enter(shop, PHONE_ORDER, payment_method="on_delivery"))
-
     assert is_erasable(shop, order)
+
+    for group in shop.groups.values():
+        group.upgrade(versions.NEWEST)
+
+    # If the order were open, the migration would leave its notes.
+    def is_open(tables):
+        row = orders.by_id(tables, order["id"])
+        return row and guest_data.is_open(tables, row.placed_at, row)
+
+    assert {shop.groups[name].query(is_open) for name in shop.shards} == {None, False}
 
 
 def test_debt_follows_its_account_to_a_new_address(shop):
