@@ -320,6 +320,13 @@ CAUSES: Final = (
     ),
     Cause(
         "ship_order mark_order",
+        "shop.orders.packing:_HELD",
+        "The order has a hold above a warning, and the caller has only the right"
+        " `packing`",
+        "held",
+    ),
+    Cause(
+        "ship_order mark_order",
         "shop.orders.fulfilment:WITHDRAWN",
         "A withdrawal holds the order. `mark_order` refuses only API tokens",
         "withdrawn",
