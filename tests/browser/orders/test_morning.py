@@ -312,6 +312,29 @@ def test_a_parcel_ships_straight_from_to_pack(browsers, shop):
     expect(order_row(page, other)).to_be_visible()
 
 
+def test_a_packer_picks_and_ships_but_marks_nothing_as_paid(browsers, shop):
+    refunded = sell(shop, line("BEANS", 3, Filter=3))
+    call(shop, "refund_order", refunded, lines=[line("BEANS")])
+    enter(shop, payment_method="on_delivery")
+    user = shop.create_account()
+    shop.operator.call("put_staff", {"user": user, "rights": ["packing"]})
+    page = browsers.page(width=PHONE)
+    log_in(page, user)
+    page.goto("/operator#orders")
+
+    expect_rows(
+        print_pick_list(page),
+        "1 x Filter papers PAPER",
+        "2 x House blend, 250 g Grind 2 x Filter BEANS",
+    )
+    page.emulate_media(media="null")
+    page.get_by_label("2 orders").check()
+    expect(button(page, "Mark as paid")).to_be_hidden()
+    button(page, "Mark as shipped …").click()
+    button(dialog(page, "Ship 2 orders?"), "Mark as shipped").click()
+    expect(page.get_by_text("2 orders shipped.").first).to_be_visible()
+
+
 def test_a_partners_payment_is_not_ticked_along(browsers, shop):
     original = enter(shop, payment_method="on_delivery")
     add_to(shop, original, payment_method="on_delivery")
