@@ -142,6 +142,17 @@ def test_access_is_revoked_again_from_the_replaced_files(shop):
         assert f"\n  {line}\n" in report
 
 
+def test_promoted_packer_stays_a_packer(shop):
+    shop.put_staff("ann", "packing", "catalogue")
+    file = shop.back_up("shop.backup")
+    shop.put_staff("ann", "orders")
+
+    shop.replace(file)
+
+    shop.restored = shop.data
+    assert ("ann", "packing") in shop.query("it0", "SELECT username, rights FROM staff")
+
+
 def test_customer_is_erased_again_from_a_later_backup(shop):
     shop.ship_orders_of_bob()
     file = shop.back_up("earlier.backup")
