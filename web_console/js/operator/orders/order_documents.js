@@ -12,6 +12,7 @@ import { h } from "../../lib/dom.js";
 import { downloadFile } from "../../lib/download.js";
 import { formatMoney } from "../../lib/format.js";
 import { documentTitle, formatDate, printDocument, renderDocument } from "../../lib/invoice.js";
+import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { sleep } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
@@ -108,7 +109,8 @@ function issueStep(order) {
     title: `Issue the invoice for order ${orderName(order)} now?`,
     description:
       "It gets the next number and today's date, and counts in the tax report. If the order is " +
-      "cancelled or expires, the shop writes a credit note.",
+      "cancelled or expires, the shop writes a credit note." +
+      (isOwedOnInvoice(order) ? " The customer's days to pay count from today." : ""),
     outcome: "Invoice issued.",
   });
 }
