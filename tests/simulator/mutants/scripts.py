@@ -590,11 +590,12 @@ def take_out_too_much_stock(run: ScriptedRun) -> None:
 def log_in_before_operator_exists(run: ScriptedRun) -> None:
     """The operator logs in while the inventory is still hashing the first password."""
     host = run.cluster.world.hosts[INVENTORY]
+    delays = iter([0.5])
 
-    def slowly(*call: Any) -> Any:
-        return deferLater(host.environment.clock, 0.5, *call)
+    def slow_at_first(*call: Any) -> Any:
+        return deferLater(host.environment.clock, next(delays, 0), *call)
 
-    host.environment = replace(host.environment, in_thread=slowly)
+    host.environment = replace(host.environment, in_thread=slow_at_first)
     run.open_shop()
 
 
