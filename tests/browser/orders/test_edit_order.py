@@ -702,6 +702,7 @@ def test_packing_in_the_list_warns_only_if_a_partner_is_left_out(browsers, shop)
     page = open_page(browsers, shop, "orders")
     pack = page.get_by_role("button", name="Mark as packed")
     order_row(page, order).get_by_role("checkbox").check()
+    order_row(page, addition).get_by_role("checkbox").uncheck()
     pack.click()
     warning = f"Pack order {order['number']} with order {addition['number']}."
     expect(dialog(page, "Pack 1 order")).to_contain_text(warning)
