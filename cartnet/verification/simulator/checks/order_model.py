@@ -442,6 +442,8 @@ class ShardOrdersModel:
             or "returned" in order.entry  # An exchange may be unsettled.
             or bool(order.payment and order.payment.provider)  # It may be disputed.
             or bool(tracking and order.delivery == "shipped")  # Staff may remove one.
+            # A packer reaches neither old shipments nor orders that were handed over.
+            or bool(command.get("as_packer") and order.delivery == "shipped")
             or order.changes >= APP_CHANGES_MAX
         )
         holds = [] if order.delivery == "shipped" else self._find_holds(order, by)

@@ -71,9 +71,10 @@ class Shipper(Copier):
             await self._close_statement()
 
     async def _ship(self, order: str) -> None:
-        """Ship as the operator, who may hold the order, or as an app, who does not."""
+        """Ship as the operator, who may hold the order, or as an app or a packer."""
         if self._app_token is None:
-            token = {"name": self.new_key(), "rights": ["orders"]}
+            right = self.random.choice(("orders", "packing"))
+            token = {"name": self.new_key(), "rights": [right]}
             created = await self.call(NAME, "create_token", token, key=self.new_key())
             self._app_token = (created.response or {}).get("token")
         args: dict[str, Any] = {"order": order, "complete": self.random.random() < 0.8}
