@@ -74,6 +74,7 @@ PLACED = replace(ORDER, lines=(ENGRAVED, ORDER.lines[1]), currency="EUR", decima
 TRANSFER = PaymentMethod("bank_transfer", instructions=f"Lumen GmbH\n{IBAN}")
 UNPAID = replace(PLACED, status="unpaid", pay_by=2**31, payment_method=TRANSFER)
 PAID = replace(PLACED, payment=Paid("bank", 1_890))
+INVOICED = replace(PLACED, payment_method=TRANSFER, invoice_days=14, due_at=2**31)
 
 
 def changed(order, what, refund=None, **fields):
@@ -96,6 +97,12 @@ ORDERS = [
     changed(PAID, "payment_failed"),
     changed(PAID, "paid"),
     changed(PLACED, "confirmation_resent"),
+    changed(INVOICED, "confirmation_resent"),
+    changed(
+        INVOICED,
+        "shipped",
+        shipping_method=ShippingMethod("p", "Shop", price=0, pickup=True),
+    ),
     replace(
         UNPAID,
         changes=(
