@@ -22,6 +22,7 @@ from cartnet.base.currencies import Currency
 from cartnet.base.limits import STOCK_MAX
 from cartnet.base.resources import resource
 from cartnet.importer.fields.cells import money
+from cartnet.importer.products.values.net_contents import find_net_content
 from cartnet.shop.api.field_types import Email, is_valid
 from cartnet.shop.catalogue import gtin
 from cartnet.shop.catalogue.commands import StagedItem
@@ -403,6 +404,37 @@ RULES: Final = {
                     "Sale price $5.00 30-day low: $7.00",
                 ],
             ),
+        ],
+    ),
+    "net content in options": Rule(
+        find_net_content,
+        "operator/products/net_content_offer.js",
+        "(m, title, values) => m.findNetContent(title, values)",
+        [
+            ("Coffee", ["250 g"], "250 g"),
+            ("Coffee No. 5", ["Whole bean", "250gr."], "250 g"),
+            ("Coffee", ["1kg"], "1 kg"),
+            ("Coffee", ["1.000 g"], "1000 g"),
+            ("Coffee", ["0,250\xa0KG"], "0.25 kg"),
+            ("Oil", ["0,5 l"], "0.5 l"),
+            ("Oil", ["1.5L"], "1.5 l"),
+            ("Oil", ["1 L"], "1 l"),
+            ("Wine", ["75 cl"], "750 ml"),
+            ("Beer", ["6 x 330 ml"], "1980 ml"),
+            ("Beer", ["3×0,33l"], "0.99 l"),
+            ("Pellets", ["1.000 kg"], None),
+            ("Beer", ["330 ml", "6"], None),
+            ("Beer", ["330 ml", "Sixpack"], None),
+            ("Beer 6 x", ["330 ml"], None),
+            ("Tea", ["50 g", "100 g"], None),
+            ("Dog food", ["5-10 kg"], None),
+            ("Cheese", ["ca. 200 g"], None),
+            ("Phone", ["5G"], None),
+            ("Jeans", ["32L"], None),
+            ("Cable", ["2 m"], None),
+            ("Tea", ["0 g"], None),
+            ("Tea", ["250"], None),
+            ("Tea", [], None),
         ],
     ),
     "unit price on a card": Rule(

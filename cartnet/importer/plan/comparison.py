@@ -36,7 +36,7 @@ from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import InvalidItem
 from cartnet.importer.products.parsed_file import IMPORT_BAD_ROWS_SHOWN_MAX, ParsedFile
 from cartnet.importer.products.scratch import DiskMap
-from cartnet.importer.products.values.option_amounts import find_net_content
+from cartnet.importer.products.values.net_contents import find_net_content
 from cartnet.importer.products.values.stock import infers_tracking
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.catalogue.commands import StagedItem

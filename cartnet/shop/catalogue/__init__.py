@@ -25,6 +25,7 @@ Read in this order::
     imports.py          stages a small import, and applies it in one log entry
     renaming/           renames a category
     import_jobs.py      stages, commits and merges an import of any size
+    deliveries.py       adds a delivery's units to the stock, and only once
     last_imports.py     the prices and stock in another platform's last export
     picture_copies.py   replaces links to pictures with the shop's own copies
     machine.py          lists the tables, and passes each command to its rule

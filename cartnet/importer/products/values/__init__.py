@@ -10,6 +10,7 @@ Read in this order::
     pictures.py      reads the addresses of pictures
     shipping.py      reads the weight, the class and the other facts about shipping
     packaging.py     reads the GTIN and the net content
+    net_contents.py  finds the net content in a variant's options
     offer_details.py reads the pre-order date, the text field and the variant's position
     addresses.py     reads the handle, and finds the old addresses that will not work
     descriptions.py  reads the description, which may be HTML

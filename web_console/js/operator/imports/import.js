@@ -23,6 +23,7 @@ import {
   changeCounts,
   columnRequest,
   errorList,
+  findStockQuestion,
   firstItem,
   importNotices,
   itemsTable,
@@ -31,6 +32,7 @@ import {
   reportSummary,
   rowRemarks,
   skippedList,
+  stockQuestion,
   unitQuestion,
   unitRequest,
   withSheetWarning,
@@ -56,6 +58,10 @@ const OFFERED_OPTIONS = {
   all_cells: [
     "Import unedited cells too",
     "This resets stock and other values to those in the export.",
+  ],
+  content_from_options: [
+    "Use the options' amounts as the net content",
+    "Products without a net content will show a price per kilogram or litre.",
   ],
   ignore_tax: ["Ignore the file's tax", null],
   update_options: [
@@ -188,7 +194,8 @@ export class ImportPage {
 
   /** The choices that decide which cells are imported, as text. */
   get #chosenLayout() {
-    return String([this.#layout.parameters(), this.#options.all_cells]);
+    const { all_cells: allCells, signed_stock: signed, omit_added: omitsAdded } = this.#options;
+    return String([this.#layout.parameters(), allCells, signed, omitsAdded]);
   }
 
   /** Add options to those that the user has already chosen, and preview the result. */
@@ -290,12 +297,14 @@ export class ImportPage {
         "To change them back, tick “Import unedited cells too”."
       : "Importing this file would change nothing.";
     const counts = changeCounts(report);
-    const request = columnRequest(report) ?? unitRequest(report);
+    const question = findStockQuestion(report);
+    const request = columnRequest(report) ?? unitRequest(report) ?? question?.request;
+    const isRepeated = report.notices.some(({ options = {} }) => options.add_again);
     const summary = request ?? reportSummary(report);
     this.#shownLayout = this.#chosenLayout;
     this.problem.replaceChildren();
     const result = [h("strong", {}, summary), !request && firstItem(report)];
-    if (report.preview) this.grid.show(this.#layout, rowRemarks(report), result);
+    if (report.preview) this.grid.show(this.#layout, isRepeated ? [] : rowRemarks(report), result);
     const preview = (options) => this.#choose(options);
     const focused = document.activeElement?.id;
     const hadFocus = this.report.contains(document.activeElement);
@@ -310,7 +319,10 @@ export class ImportPage {
     );
     setChildren(
       this.report,
-      errorCount > 0 && (unitQuestion(report, preview) ?? errorList(report, preview)),
+      question && stockQuestion(question, preview),
+      errorCount > 0 &&
+        !isRepeated &&
+        (unitQuestion(report, preview) ?? errorList(report, preview)),
       badRowList(report),
       importNotices(report, preview),
       h(
@@ -329,10 +341,11 @@ export class ImportPage {
           this.#stockField(report),
           this.#headingFields(report),
           this.#keepStockField(report),
+          this.#signedStockField(),
           this.#offeredFields(report),
           report.source !== "WordPress" && this.#replaceField(removed),
           this.#confirmationField(report),
-          errorCount > 0
+          errorCount > 0 || question
             ? h("p", { class: "muted" }, request ?? "Deal with the errors above to continue.")
             : count + removed > 0
               ? this.importButton
@@ -390,7 +403,9 @@ export class ImportPage {
       this.#layout.chosenSheets.every(({ titles }) => titles.includes("export_digest"));
     const usesOnlyChanges =
       this.#options.all_cells !== "true" && ![null, "cartnet", "a product feed"].includes(source);
-    const overwrites = changed > 0 && columns.some(({ field }) => field === "stock");
+    const fields = columns.map(({ field }) => field);
+    const addsStock = fields.includes("add_stock") || this.#options.signed_stock === "add";
+    const overwrites = changed > 0 && fields.includes("stock") && !addsStock;
     if (!(overwrites || (kept && changed + unchanged > 0))) return null;
     const onchange = (checked) => {
       this.#layout.keepStock(checked);
@@ -408,6 +423,19 @@ export class ImportPage {
             : "Unless you tick this, the stock in the file will replace the current stock, and " +
               "units sold since the file was created will be in stock again.";
     return optionField("import-keep-stock", "Keep current stock", kept, onchange, hint);
+  }
+
+  /** Create the checkbox that changes the answer about stock such as +12, once there is one. */
+  #signedStockField() {
+    const answer = this.#options.signed_stock;
+    if (!answer) return null;
+    return optionField(
+      "import-signed-stock",
+      "Add numbers such as +12 to the stock",
+      answer === "add",
+      (checked) => this.#choose({ signed_stock: checked ? "add" : "set" }),
+      "Numbers without a sign replace the stock.",
+    );
   }
 
   /** Create the checkboxes that are shown only once a notice has offered their option. */
@@ -474,6 +502,8 @@ export class ImportPage {
       this.#setImporting(false);
       if (!(error instanceof ApiError)) throw error;
       this.#idempotency.recordFailure(error);
+      // A colleague has added the same delivery since the preview.
+      if (error.details?.report && findStockQuestion(error.details.report)) return this.#preview();
       setChildren(this.problem, errorNotice(error));
       this.importButton.focus({ preventScroll: true });
       this.problem.scrollIntoView({ block: "center" });

@@ -13,6 +13,7 @@ const FIELD_LABELS = {
   price: "Price",
   id: "SKU",
   stock: "Stock",
+  add_stock: "Add stock",
   category: "Category",
   description: "Description",
   option: "Size or colour",

@@ -33,6 +33,56 @@ const ALTERNATIVES = {
 
 const UNITS = { whole: "They are whole amounts", cents: "They are cents" };
 
+/**
+ * The questions about stock that must be answered before an import, by the option of the notice
+ * that raises each. `answers` takes that option's value, and gives each button's label and options.
+ */
+const STOCK_QUESTIONS = {
+  add_again: {
+    request: "Choose whether to add the delivery again.",
+    title: "Add this delivery again?",
+    answers: (times) => [
+      ["Add only what is new", { add_again: "0", omit_added: "true" }],
+      ["Add everything again", { add_again: times, omit_added: "false" }],
+    ],
+  },
+  signed_stock: {
+    request: "Choose what a stock with a plus sign means.",
+    title: "What does a stock such as +12 mean?",
+    text: "Suppliers also write +100 for “over 100”.",
+    answers: () => [
+      ["Add 12 to the stock", { signed_stock: "add" }],
+      ["Set the stock to 12", { signed_stock: "set" }],
+    ],
+  },
+};
+
+/** Return the first open question about stock, with its `text` and `answers`, or null. */
+export function findStockQuestion({ notices }) {
+  for (const [name, question] of Object.entries(STOCK_QUESTIONS)) {
+    const notice = notices.find(({ options = {} }) => options[name]);
+    if (notice)
+      return { text: notice.text, ...question, answers: question.answers(notice.options[name]) };
+  }
+  return null;
+}
+
+/** Create the buttons that answer a question from `findStockQuestion`. */
+export function stockQuestion({ title, text, answers }, preview) {
+  return h(
+    "div",
+    { class: "notice warn", role: "alert" },
+    icon("warning"),
+    h(
+      "div",
+      { class: "stack-s grow wrap-anywhere" },
+      h("p", { class: "title" }, title),
+      h("p", {}, text),
+      answers.map(([label, options]) => optionButton(label, () => preview(options))),
+    ),
+  );
+}
+
 /** Return the label of the button that applies a notice's option, if it has one. */
 function optionLabel(name, value, isQuestion) {
   if (name === "encoding") return `Read it as ${encodingLabel(value)}`;
@@ -194,6 +244,9 @@ export function importNotices({ notices }, preview) {
   // These options have controls of their own.
   const shown = notices
     .filter(({ options = {} }) => !(options.stock || options.skip_bad_rows || options.keep_repeats))
+    .filter(
+      ({ options = {} }) => !(options.signed_stock || options.add_again || options.omit_added),
+    )
     .filter((notice) => !isUnitAnswer(notice));
   const decisions = shown.filter(({ warning }) => !warning);
   const warning = ({ text, options = {} }) =>

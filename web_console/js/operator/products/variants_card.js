@@ -4,6 +4,7 @@ import { ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { h, icon, KeyedList, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { fieldRow, reportEdit } from "../widgets/fields.js";
 import { MainPictures } from "./main_pictures.js";
+import { NetContentOffer } from "./net_content_offer.js";
 import { StockQuestion } from "./stock_question.js";
 import { VariantRow } from "./variant_row.js";
 import { VariantTools } from "./variant_tools.js";
@@ -20,6 +21,7 @@ export class VariantsCard {
     this.tools = new VariantTools();
     this.mainPictures = new MainPictures(product);
     this.stockQuestion = new StockQuestion(product);
+    this.netContentOffer = new NetContentOffer(product);
     this.heading = h("h2", { class: "card-title" });
     this.content = h("div", { class: "stack" });
     this.addButton = h(
@@ -37,6 +39,7 @@ export class VariantsCard {
       options.element,
       h("div", { class: "row-s" }, options.shortcuts, options.addButton),
       this.stockQuestion.element,
+      this.netContentOffer.element,
       this.mainPictures.element,
       this.list,
     );
@@ -49,6 +52,7 @@ export class VariantsCard {
     if (isSingle) this.#drawSingle(variants[0]);
     else this.#drawTable(variants, options);
     this.stockQuestion.draw();
+    this.netContentOffer.draw();
     this.mainPictures.draw();
     const title = isSingle ? "Price and stock" : "Variants";
     setText(this.heading, title);

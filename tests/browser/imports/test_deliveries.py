@@ -1,0 +1,98 @@
+"""Deliveries from a file, and the offer of an option's amounts as the net content."""
+
+from __future__ import annotations
+
+from playwright.sync_api import Page, expect
+
+from tests.browser.browsers import violations
+from tests.browser.operator_page import open_page, save_item, values
+
+
+def choose(page: Page, text: str) -> None:
+    page.locator("#view input[type=file]").first.set_input_files(
+        {"name": "delivery.csv", "mimeType": "text/csv", "buffer": text.encode()}
+    )
+
+
+def click(page: Page, name: str) -> None:
+    page.get_by_role("button", name=name, exact=True).click()
+
+
+def import_one_item(page: Page) -> None:
+    click(page, "Import 1 item")
+    expect(page.get_by_role("link", name="View products")).to_be_visible()
+
+
+def test_a_colleague_is_asked_before_a_delivery_is_added_again(browsers, shop):
+    item = shop.put_item("BEANS", "Beans", stock=5)
+    first, second = (open_page(browsers, shop, "import", width=390) for _ in range(2))
+    for page in first, second:
+        choose(page, f"SKU;Add stock\n{item};12\n")
+        expect(page.get_by_text("5 → 17")).to_be_visible()
+    import_one_item(first)
+
+    click(second, "Import 1 item")
+    expect(second.get_by_text("This delivery was already added on")).to_be_visible()
+    assert (shop.stock(item), violations(second)) == (17, [])
+
+    click(second, "Add everything again")
+    expect(second.get_by_text("17 → 29")).to_be_visible()
+    import_one_item(second)
+    assert shop.stock(item) == 29
+
+
+def test_the_page_asks_what_a_plus_sign_means(browsers, shop):
+    item = shop.put_item("TIN", "Tin", stock=5)
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU;Stock\n{item};+12\n")
+    expect(page.get_by_text("What does a stock such as +12 mean?")).to_be_visible()
+    expect(page.get_by_role("button", name="Import 1 item")).to_have_count(0)
+
+    click(page, "Set the stock to 12")
+    expect(page.get_by_text("5 → 12")).to_be_visible()
+    page.get_by_label("Add numbers such as +12 to the stock").check()
+    expect(page.get_by_text("5 → 17")).to_be_visible()
+    import_one_item(page)
+    assert shop.stock(item) == 17
+
+
+def test_the_command_line_refuses_a_repeated_delivery(shop):
+    item = shop.put_item("SACK", "Sack", stock=5)
+    (shop.cluster.folder / "delivery.csv").write_text(f"SKU,Add stock\n{item},12\n")
+    first, second = (shop.cluster.tool("import-catalog", "delivery.csv") for _ in "12")
+    assert (first.returncode, second.returncode, shop.stock(item)) == (0, 1, 17)
+    assert "import the file with --add-again 1" in second.stderr
+
+    shop.cluster.tool("import-catalog", "--add-again", "1", "delivery.csv")
+    assert shop.stock(item) == 29
+
+
+def test_the_report_offers_the_amounts_of_options(browsers, shop):
+    item = shop.unique_name("oil")
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU;Name;Price;Option\n{item};Oil;9,50;0,5 l\n")
+    page.get_by_label("Use the options' amounts as the net content").check()
+    expect(page.get_by_text("is taken from their options")).to_be_visible()
+    import_one_item(page)
+    assert values(shop, [item], "net_content") == ["0.5 l"]
+
+
+def test_the_form_offers_the_amounts_of_options(browsers, shop):
+    group = shop.unique_name("Coffee")
+    ids = [
+        shop.put_item(shop.unique_name("coffee"), "Coffee", group=group, **fields)
+        for fields in (
+            {"options": {"Size": "250 g"}},
+            {"options": {"Size": "0,5 kg"}},
+            {"options": {"Size": "1kg"}, "net_content": "990 g"},
+            {"options": {"Size": "Sample"}},
+        )
+    ]
+    page = open_page(browsers, shop, f"items/{ids[0]}", width=390)
+    offer = page.get_by_role("group", name="Unit price")
+    expect(offer).to_be_visible()
+
+    click(page, "Use as net content")
+    expect(offer).to_be_focused()
+    save_item(page)
+    assert values(shop, ids, "net_content") == ["250 g", "0.5 kg", "990 g", None]
