@@ -38,6 +38,7 @@ class LoadProfile:
         ``settings``.
     :ivar withdrawal: whether the owner offers the withdrawal form.
     :ivar bulk_edits: whether the operator edits several items in one call.
+    :ivar deliveries: whether the operator adds deliveries, which needs this release.
     :ivar imports: whether an importer runs jobs that make the catalogue large.
     """
 
@@ -58,4 +59,5 @@ class LoadProfile:
     reviews: bool = False
     withdrawal: bool = False
     bulk_edits: bool = False
+    deliveries: bool = False
     imports: bool = False

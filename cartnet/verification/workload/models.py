@@ -271,6 +271,9 @@ def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
             yield from map(timed, _rejected_checkout_steps(operation.error, args))
     elif call == "change_items":
         yield timed(partial(_apply_bulk_edit, operation))
+    elif call == "add_delivery":
+        if outcome != "refused":
+            yield timed(partial(_apply_delivery, args["quantities"]))
     elif call in STOCK_WRITES:
         if outcome != "refused":
             yield timed(partial(_apply_stock_write, call, args))
@@ -466,6 +469,17 @@ def _apply_stock_write(call: str, args: dict[str, Any], stock: Stock) -> Stock |
         case "reset_inventory":
             return INITIAL_STOCK
     return _to_stock(items)
+
+
+def delivered(table: Table, quantities: Mapping[str, int]) -> Table | None:
+    """Return the items after a delivery, or None if it names a missing item."""
+    changes = [{"ids": [i], "quantity_change": n} for i, n in quantities.items()]
+    return edited(table, changes)
+
+
+def _apply_delivery(quantities: Mapping[str, int], stock: Stock) -> Stock | None:
+    items = delivered(_to_table(stock), quantities)
+    return None if items is None else _to_stock(items)
 
 
 def _apply_bulk_edit(operation: Operation, stock: Stock) -> Stock | None:

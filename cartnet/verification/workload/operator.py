@@ -47,6 +47,7 @@ class InventoryOperator(WorkloadClient):
         self._think_seconds = THINK_TIME_FACTOR * profile.think_seconds
         self._stock = profile.stock
         self._bulk_edits = profile.bulk_edits
+        self._deliveries = profile.deliveries
         self._password = profile.operator_password
         self._sale = (sale_item, profile.sale) if sale_item is not None else None
 
@@ -97,7 +98,10 @@ class InventoryOperator(WorkloadClient):
                 await self.reprice(item)
             case 3 | 4 | 5 | 6:
                 change = random.randrange(-self._stock // 4, self._stock // 2)
-                await self.change_stock(item, change)
+                if self._deliveries and change > 0 and change % 2:
+                    await self._deliver(item, change)
+                else:
+                    await self.change_stock(item, change)
             case 7:
                 await self.remove(self.scope.items[-1])
             case 8 if self.scope.exclusive and not sale and random.random() < 0.2:
@@ -122,6 +126,12 @@ class InventoryOperator(WorkloadClient):
         done = await self._change("change_items", {"items": changes})
         self.tally.reached["a bulk edit was applied"] += done.outcome == "ok"
         self.tally.reached["a bulk edit was refused"] += done.outcome == "refused"
+
+    async def _deliver(self, item: str, quantity: int) -> None:
+        """Add a delivery, which is refused if it repeats an earlier one."""
+        args = {"batch": self.new_key(), "quantities": {item: quantity}}
+        done = await self.call(NAME, "add_delivery", args)
+        self.tally.reached["a delivery was added"] += done.outcome == "ok"
 
     async def _log_in_again(self) -> None:
         old_session = self.session

@@ -51,6 +51,7 @@ def test_bulk_edits_are_atomic_beside_import_jobs() -> None:
     assert_reached(
         "a bulk edit was applied",
         "a bulk edit was refused",
+        "a delivery was added",
         "an import was committed",
         bulk_edits=True,
         catalogue=CatalogueLimits(),

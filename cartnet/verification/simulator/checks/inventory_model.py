@@ -29,7 +29,12 @@ from cartnet.verification.simulator.checks.order_changes.stock import StockSwapM
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.simulator.visit_model import VisitModel
 from cartnet.verification.workload import scope
-from cartnet.verification.workload.models import adjusted, imported, single_changes
+from cartnet.verification.workload.models import (
+    adjusted,
+    delivered,
+    imported,
+    single_changes,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -160,6 +165,7 @@ class InventoryModel(LogModel):
         self.tokens: dict[str, TokenModel] = {}
         self.accounts: dict[str, tuple[str, str | None]] = {}
         self.keys: dict[str, str] = {}
+        self._delivered_at: dict[tuple[str, int], int] = {}
         self._initialised = False
         self._refused: set[OrderKey] = set()
         self._finished: dict[str, int] = defaultdict(int)
@@ -318,12 +324,22 @@ class InventoryModel(LogModel):
             ):
                 if self._may_change(command["session"]):
                     self._change_job(kind, command)
+            case "add_delivery":
+                self._deliver(command["quantities"])
             case "continue_import":
                 self.imports.step(self.outcome.cursor, self.time)
             case "set_stock":
                 self._change(index, kind, command)
             case _:
                 self._change_once(index, kind, command)
+
+    def _deliver(self, quantities: dict[str, int]) -> None:
+        """Add a delivery, unless it repeats one. No client consents to that."""
+        oldest = self.time - DAY_SECONDS
+        times = (self._delivered_at.get(line, oldest) for line in quantities.items())
+        if max(times) <= oldest and (table := delivered(self.table, quantities)):
+            self.table = table
+            self._delivered_at |= dict.fromkeys(quantities.items(), self.time)
 
     def _change_terms(self, kind: str, command: dict[str, Any]) -> None:
         if command["key"] in self.keys:
