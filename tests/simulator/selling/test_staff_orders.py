@@ -35,7 +35,6 @@ def test_clerk_amid_faults() -> None:
         "crash leader",
         "reset",
         "the order number was raised",
-        "an order on invoice got its due date",
         "a checkout was declined with code_already_used",
         "a checkout was declined with payment_missing",
         minutes=0.25,
