@@ -585,12 +585,7 @@ FEATURES: Final = (
         inventory=picture_copies.INVENTORY,
     ),
     Feature("catalogue", last_imports.CALLS, inventory=last_imports.INVENTORY),
-    Feature(
-        "catalogue",
-        deliveries.CALLS,
-        inventory=deliveries.INVENTORY,
-        in_inventory=lambda i: deliveries.serve(i.dispatcher),
-    ),
+    Feature("catalogue", deliveries.CALLS, inventory=deliveries.INVENTORY),
     Feature(
         "shopping",
         (shop_info.GET_SHOP,),

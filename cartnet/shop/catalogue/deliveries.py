@@ -37,9 +37,6 @@ from cartnet.shop.machines.machine import Part
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-
 DELIVERY_ITEMS_MAX: Final = 1_000
 """The most items whose stock one delivery changes."""
 
@@ -124,6 +121,18 @@ def _recent_rows(
     tables.load(DeliveredLineRow, lines)
     rows = (tables.get(DeliveredLineRow, line) for line in lines)
     return [row for row in rows if row and row.added_at > now - DELIVERY_KEPT_SECONDS]
+
+
+def find(tables: Tables, now: int, quantities: Mapping[str, int]) -> DeliveredLines:
+    """Return those of the lines that were added within the last day."""
+    return DeliveredLines(
+        tuple(
+            DeliveredLine(
+                row.item, row.batch, row.times, group.to_wall_time(tables, row.added_at)
+            )
+            for row in _recent_rows(tables, group.time_at(tables, now), quantities)
+        )
+    )
 
 
 def _add(
@@ -211,26 +220,3 @@ ADD_DELIVERY: Final = Call(
 )
 
 CALLS: Final = (FIND_DELIVERED_LINES, ADD_DELIVERY)
-
-
-def serve(dispatcher: Dispatcher) -> None:
-    """Serve ``find_delivered_lines``, which needs the time, unlike a plain query."""
-
-    async def find(context: RequestContext[FindDeliveredLinesArgs]) -> DeliveredLines:
-        now, quantities = dispatcher.store.now(), context.args.quantities
-        return await dispatcher.read_linearizable(
-            context, lambda tables: _find(tables, now, quantities)
-        )
-
-    dispatcher.serve(FIND_DELIVERED_LINES, find)
-
-
-def _find(tables: Tables, now: int, quantities: Mapping[str, int]) -> DeliveredLines:
-    return DeliveredLines(
-        tuple(
-            DeliveredLine(
-                row.item, row.batch, row.times, group.to_wall_time(tables, row.added_at)
-            )
-            for row in _recent_rows(tables, group.time_at(tables, now), quantities)
-        )
-    )

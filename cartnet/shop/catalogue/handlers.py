@@ -22,6 +22,7 @@ from cartnet.shop.carts.calls import FIND_ITEM, FindItemArgs
 from cartnet.shop.carts.results import ItemForSale
 from cartnet.shop.catalogue import (
     calls,
+    deliveries,
     import_jobs,
     page_revision,
     size,
@@ -90,6 +91,7 @@ class CatalogueHandlers(Listener):
         dispatcher.serve(calls.LIST_ITEMS, self._list_items)
         dispatcher.serve(calls.SCAN_ITEMS, self._scan_items)
         dispatcher.serve(calls.GET_IMPORT, self._get_import)
+        dispatcher.serve(deliveries.FIND_DELIVERED_LINES, self._find_delivered_lines)
         for call in calls.CALLS:
             if call.access == "staff" and call.command is not None:
                 dispatcher.serve_unchecked(call, self._change_catalogue)
@@ -223,6 +225,14 @@ class CatalogueHandlers(Listener):
         hidden = await self._include_hidden(context)
         query = partial(catalogue.some_items, ids=context.args.ids, hidden=hidden)
         return await self._dispatcher.read_response(context, require_initialised(query))
+
+    async def _find_delivered_lines(
+        self, context: RequestContext[deliveries.FindDeliveredLinesArgs]
+    ) -> deliveries.DeliveredLines:
+        now, quantities = self._dispatcher.store.now(), context.args.quantities
+        return await self._dispatcher.read_linearizable(
+            context, lambda tables: deliveries.find(tables, now, quantities)
+        )
 
     async def _get_import(
         self, context: RequestContext[calls.GetImportArgs]
