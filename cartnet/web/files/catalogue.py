@@ -138,9 +138,9 @@ class CatalogueFileHandlers:
         """Import a server-made file. The caller must check the user's permission."""
         from cartnet.importer.fields.context import ImportOptions
 
-        return await self._import(
-            shop, file, "the file", ImportOptions(), lambda _: None
-        )
+        # Otherwise the file would count as an export, whose removed items stay removed.
+        options = ImportOptions(all_cells=True)
+        return await self._import(shop, file, "the file", options, lambda _: None)
 
     async def _import(
         self,

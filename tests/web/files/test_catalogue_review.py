@@ -240,8 +240,10 @@ def test_row_without_its_digest_is_applied_whole(shop):
     rows = [jug, mug | {"export_digest": jug["export_digest"]}]
     assert "from another row: mug" in shop.send(rows)
     assert shop.column("stock") == {"mug": "5"}
-    shop.send([jug | {"export_digest": ""}])
-    assert shop.column("stock") == {"jug": "5", "mug": "5"}
+    shop.send("id,stock\nmug,1\n")
+    rows = [each | {"export_digest": ""} for each in (jug, mug)]
+    assert "removed after the export" in shop.send(rows)
+    assert shop.column("stock") == {"mug": "5"}
 
 
 def details(n: int) -> dict[str, str]:
