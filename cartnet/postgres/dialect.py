@@ -44,6 +44,9 @@ Equality tests are not matched: they give the same result in every collation, an
 ``COLLATE`` clause would stop them from using an index.
 """
 
+_LIKE_WITH_CASE: Final = re.compile(r" LIKE (?!'[^A-Za-z']*'[ )])")
+"""Matches each ``LIKE`` whose pattern may have ASCII letters. ``ILIKE`` is slower."""
+
 
 @lru_cache(1_000)
 def translate(sql: str, schema: str) -> bytes:
@@ -77,7 +80,7 @@ def _compare_bytewise(sql: str) -> str:
     that case in ``LIKE``.
     """
     sql = _SORT_KEYS.sub(lambda keys: re.sub(_TEXT, _BYTEWISE, keys[0]), sql)
-    return _COMPARED.sub(_BYTEWISE, sql).replace(" LIKE ", " ILIKE ")
+    return _LIKE_WITH_CASE.sub(" ILIKE ", _COMPARED.sub(_BYTEWISE, sql))
 
 
 def _expand_star(match: re.Match[str]) -> str:

@@ -22,6 +22,8 @@ _PHONE_NUMBER: Final = re.compile(r"[0-9\s()+./\u2010-\u2015-]+")
 _PHONE_DIGITS: Final = 7
 """The last digits of a phone number are the same with and without its prefixes."""
 
+_UMLAUT_DOTS: Final = re.compile("(?<=[aouAOU])\N{COMBINING DIAERESIS}")
+
 
 class StoredContact(Contact, frozen=True, omit_defaults=True):
     """A contact with its structured address and its billing details.
@@ -84,7 +86,14 @@ def search_text(contact: Contact) -> str:
     if isinstance(contact, StoredContact):
         billing = contact.billing_address
         texts += [billing and billing.name, contact.billing_label, contact.vat_id]
-    return normalise("\n".join(filter(None, texts)))
+    text = "\n".join(filter(None, texts))
+    # A search for "ue" finds "ü" in the contact, but not "u" with separate dots.
+    spelled = [
+        _UMLAUT_DOTS.sub("e", word)
+        for word in text.split()
+        if _UMLAUT_DOTS.search(word)
+    ]
+    return normalise("\n".join([text, *spelled]))
 
 
 def phone_ending(text: str) -> str | None:

@@ -84,6 +84,8 @@ class CollationTests(TestCase):
         ("item BETWEEN ? AND ?", 'item COLLATE "C" BETWEEN $1 AND $2'),
         ("MAX(username), MAX(number)", 'MAX(username COLLATE "C"), MAX(number)'),
         ("found_by NOT LIKE ?", 'found_by COLLATE "C" NOT ILIKE $1'),
+        ("(contact LIKE '%Ä%')", """(contact COLLATE "C" LIKE '%Ä%')"""),
+        ("(contact LIKE '%Äb%')", """(contact COLLATE "C" ILIKE '%Äb%')"""),
         (
             "(ORDER BY ends_at DESC, s.token DESC LIMIT 1) AND name = ?",
             '(ORDER BY ends_at DESC, s.token COLLATE "C" DESC LIMIT 1) AND name = $1',

@@ -10,6 +10,7 @@ CALLERS = [
     Contact("John Muller", "c@x.org", "Hof 12\n34567 Köln", "030 56 99 01"),
     Contact("Jörg Bäuerle", "jorg@x.org", "ÜBERLINGEN", "030 12 34 56"),
     Contact("René Öztürk-Michaelis", "d@x.org", "100% Baumwolle"),
+    Contact("Eva Kru\N{COMBINING DIAERESIS}ger", "kruger@x.org", "BÄRENGASSE 2"),
 ]
 
 FOUND = {
@@ -27,6 +28,11 @@ FOUND = {
     "Baeuerle Joerg": [3],
     "ueberlingen": [3],
     "Oeztuerk-Michaelis Rene": [4],
+    "Krueger": [5],
+    "Krüger": [5],
+    "Baerengasse": [5],
+    "Bäuerle": [3],
+    "Mae": [],
     "Joe": [3],
     "Joehn": [],
     "5 Mühlenstraße Müller Anna 10115 Berlin": [0],

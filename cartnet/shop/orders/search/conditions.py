@@ -220,21 +220,32 @@ def with_part(typed: str) -> Sql:
 
 def _with_word(word: str) -> Sql:
     """Select the contacts that have a word, with its umlauts written in either way."""
-    spelled = words.spell_out(word)
-    forms = sorted({normalise(word), spelled})
-    by_forms = [(_MENTIONS, [containing(form)]) for form in forms]
-    if not words.UMLAUT_E.search(spelled):
-        return join("OR", by_forms)
-    # ``found_by`` has no accents, so only ``contact`` tells "Jörg" from "Jordan".
+    plain, spelled = normalise(word), words.spell_out(word)
+    ways = [(_MENTIONS, [containing(form)]) for form in sorted({plain, spelled})]
+    if words.UMLAUT_E.search(plain):
+        ways.append(_with_umlauts(spelled))
+    return join("OR", ways)
+
+
+def _with_umlauts(spelled: str) -> Sql:
+    """Select the contacts with umlauts where a word spells them out, as in "joerg".
+
+    ``found_by`` has no accents, so only ``contact`` tells "Jörg" from "Jorge". Spelling
+    out a whole contact is slow, so two cheaper tests rule out most orders first.
+    """
+    # Of several such letters, any may be a real "e", as the second is in "Baeuerle".
+    gap = "" if len(words.UMLAUT_E.findall(spelled)) == 1 else "%"
+    by_letters = _MENTIONS, [words.UMLAUT_E.sub(gap, containing(spelled))]
     letters = words.letters_spelled_in(spelled)
+    by_umlaut: list[Sql] = [
+        (f"contact LIKE '%{letter}%'", []) for letter, _ in letters if letter != "ß"
+    ]
     contact = "REPLACE(" * len(letters) + "LOWER(contact)" + ", ?, ?)" * len(letters)
-    by_contact = (
+    by_spelling = (
         f"{contact} LIKE ? ESCAPE '~'",
         [*chain.from_iterable(letters), containing(spelled)],
     )
-    # One cheap test, such as "mu%ller", rules out most orders for all spellings.
-    roughly = _MENTIONS, [words.UMLAUT_E.sub("%", containing(spelled))]
-    return join("AND", [roughly, join("OR", [*by_forms, by_contact])])
+    return join("AND", [by_letters, join("OR", by_umlaut), by_spelling])
 
 
 def whole_values(typed: str) -> list[Sql]:
