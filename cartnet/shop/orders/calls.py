@@ -374,7 +374,9 @@ class ConfirmPaymentArgs(Arguments, frozen=True):
         reference gets the same response.
     :ivar another_payment: Confirms that money has arrived twice for an order that a
         copy has replaced. Staff members must send it for a replaced order, but API
-        tokens and apps need not.
+        tokens and apps need not. If it is false rather than omitted, a call that fails
+        records no unmatched payment. Send that if somebody else may be confirming the
+        same payment.
     """
 
     order: Logged[OrderId]

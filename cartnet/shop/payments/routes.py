@@ -156,13 +156,14 @@ class PaymentRoutes:
         """Confirm a payment.
 
         If the payment cannot be applied to its order, record it as an unmatched payment
-        before raising the error.
+        before raising the error, unless the caller says that it is not another payment.
         """
         try:
             return await self._confirm_payment(context)
         except ApiError as refusal:
-            if refusal.code in ("conflict", "not_found"):
-                args = context.args
+            args = context.args
+            may_be_unmatched = args.another_payment is not False
+            if may_be_unmatched and refusal.code in ("conflict", "not_found"):
                 has_moved = refusal.details.get("reason") == "payment_moved"
                 payment = Payment(
                     args.order, args.reference, args.amount, is_another=has_moved

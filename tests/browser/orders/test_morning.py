@@ -181,6 +181,24 @@ def test_orders_that_changed_meanwhile_are_listed(browsers, shop):
     assert shop.operator.call("list_unmatched_payments")["payments"] == []
 
 
+@pytest.mark.parametrize("in_list", [True, False])
+def test_a_colleagues_confirmation_leaves_nothing_to_refund(browsers, shop, in_list):
+    order = enter(shop)
+    browsers.allow_error("409")
+    if in_list:
+        page = open_page(browsers, shop, "orders?show=unpaid")
+        modal = open_payments(page, order)
+    else:
+        page = open_page(browsers, shop, f"orders/{order['id']}")
+        modal = open_payments(page)
+        modal.get_by_label("Reference").fill("Statement 7")
+    page.route("**/payment", lambda route: pay(shop, order) and route.continue_())
+    button(modal, "Mark as paid").click()
+
+    expect(page.get_by_text("was paid under another reference").first).to_be_visible()
+    assert shop.operator.call("list_unmatched_payments")["payments"] == []
+
+
 def test_trying_again_records_each_payment_once(browsers, shop):
     lost, unsent = orders = [enter(shop), enter(shop)]
     browsers.allow_error("ERR_FAILED")

@@ -50,6 +50,19 @@ def test_each_refused_payment_is_listed_once(shop, order):
     ]
 
 
+def test_a_transfer_that_two_people_confirm_is_not_due(shop, order):
+    total = order["total"]
+    payment = {"order": order["id"], "reference": "b", "another_payment": False}
+    assert confirm(shop, order["id"], total, "a") == "placed"
+
+    with pytest.raises(ApiError, match="paid under another reference"):
+        shop.ask("confirm_payment", shop.operator, amount=total, **payment)
+    with pytest.raises(ApiError, match="total is"):
+        shop.ask("confirm_payment", shop.operator, amount=total - 1, **payment)
+
+    assert unmatched(shop) == []
+
+
 def test_a_payment_keeps_the_currency_of_its_order(shop, order):
     confirm(shop, order["id"], 1, "a")
 

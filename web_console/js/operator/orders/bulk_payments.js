@@ -10,7 +10,7 @@ import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { capitalise } from "../widgets/words.js";
 import { getOrder } from "./order_api.js";
-import { displayName, listOrders, orderName } from "./order_labels.js";
+import { awaitsLaterPayment, displayName, listOrders, orderName } from "./order_labels.js";
 
 // Stripe and other programs report the payments that they take.
 const REPORTED_METHODS = ["stripe", "outside"];
@@ -19,7 +19,7 @@ const REPORTED_METHODS = ["stripe", "outside"];
 export function awaitsConfirmation(/** @type {Api.Order} */ order) {
   const { status, payment, total, payment_method: method } = order;
   if (payment || !total || REPORTED_METHODS.includes(method?.id ?? "")) return false;
-  return status === "unpaid" || (status === "placed" && Boolean(method));
+  return status === "unpaid" || awaitsLaterPayment(order);
 }
 
 /**
@@ -94,8 +94,8 @@ function amountsTable(/** @type {Api.Order[]} */ orders) {
 /**
  * Record the payment of the total that the dialog has shown.
  *
- * The order is read first, because the shop would keep a second payment, or one for another total,
- * as money to refund. So trying again is safe, even after a response was lost.
+ * The order is read first, because the shop would accept a payment for an expired order, and promise
+ * its customer a refund. Trying again is safe, even after a response was lost.
  *
  * @param {Api.Order} shown @param {string} reference
  * @throws {ApiError}
@@ -104,7 +104,8 @@ async function confirmPayment(shown, reference) {
   const obstacle = findObstacle(shown, await getOrder(shown.id));
   if (obstacle) throw new ApiError("conflict", obstacle);
   const paid = await api("POST", `/orders/${encodeURIComponent(shown.id)}/payment`, {
-    body: { amount: shown.total, reference },
+    // A colleague may be confirming the same transfer, which must not become money to refund.
+    body: { amount: shown.total, reference, another_payment: false },
     key: newIdempotencyKey(),
   });
   if (paid.status !== "cancelled") return paid;

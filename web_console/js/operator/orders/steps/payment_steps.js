@@ -76,6 +76,8 @@ function confirmPayment(order, done) {
     setChildren(notice, warningNotice(`This order was replaced by ${name}`, text, link));
   };
   showSuccessor(order.copies?.find(({ replaces, status }) => replaces && status !== "cancelled"));
+  // A colleague may be confirming the same transfer, which must not become money to refund.
+  const payment = { amount: order.total, another_payment: false };
   openFormDialog({
     title: `Mark order ${orderName(order)} as paid?`,
     notice,
@@ -97,7 +99,7 @@ function confirmPayment(order, done) {
     ],
     confirmLabel: "Mark as paid",
     send: (values, options) =>
-      updateOrder(order, "payment", { amount: order.total, ...values }, options).catch((error) => {
+      updateOrder(order, "payment", { ...payment, ...values }, options).catch((error) => {
         if (error.details?.reason !== "already_replaced") throw error;
         showSuccessor({ id: error.details.successor, number: error.details.number });
         const problem = "Nothing was recorded. Tick the box only if the customer has paid twice.";
