@@ -52,6 +52,7 @@ from cartnet.web.report import (
     ReplicaReport,
 )
 from cartnet.web.site.site import ConsoleSite
+from cartnet.web.websocket.live_carts import LiveCarts
 from cartnet.web.websocket.server import WebSocketServer
 from cartnet.web.woocommerce.api import WooCommerceApi
 from cartnet.web.woocommerce.approval import AppApproval
@@ -218,11 +219,6 @@ class FakeObserver:
         self.action_texts.append(text)
 
 
-class _Carts:
-    def watch(self, context: Any) -> Any:
-        raise NotImplementedError
-
-
 class HoldingDispatcher:
     """Forwards calls to the dispatcher, but holds back the call named by ``holds``."""
 
@@ -282,7 +278,7 @@ class ConsoleHarness:
             cast("Any", self.cluster),
             self.observer,
             lambda seconds: succeed(HistoryReport([], [])),
-            _Carts(),
+            LiveCarts(self.router, environment.clock),
             environment,
             REQUEST_TIMEOUT,
             log,
