@@ -23,6 +23,12 @@ if TYPE_CHECKING:
 SHIPPED_DAYS: Final = 7
 """The time for which a packer keeps access to an order after it has been shipped."""
 
+ABSENT: Final = (
+    "There is no such order to pack. It may have been cancelled, so ask before you ship"
+    " it."
+)
+"""The message for any order that a packer cannot read, whether it exists or not."""
+
 _HELD: Final = stored_rejection(
     "conflict",
     "This order is on hold. Ask somebody who has the permission Orders to check it.",

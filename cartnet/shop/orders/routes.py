@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
 import msgspec
@@ -14,7 +15,7 @@ from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.identity import GET_ACCOUNT
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
-from cartnet.shop.orders import calls, views
+from cartnet.shop.orders import calls, packing, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.merged_pages import Page, merge_pages
@@ -24,6 +25,8 @@ from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.probe import is_response
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
@@ -174,11 +177,12 @@ class OrderRoutes:
     ) -> Order:
         """Look an order up by a search, which alone decides what a packer may read."""
         order, deadline = context.args.order, context.deadline
-        shard = await self._ids.of_order(order, deadline)
         search = calls.FIND_ORDERS(text=order, exact=True, as_packer=True)
-        page = await send(shard.call, search, resend=True, deadline=deadline)
-        found = [each for each in page.orders if each.id == order]
-        return found[0] if found else UNKNOWN.raise_()
+        with _explaining_absence():
+            shard = await self._ids.of_order(order, deadline)
+            page = await send(shard.call, search, resend=True, deadline=deadline)
+            found = [each for each in page.orders if each.id == order]
+            return found[0] if found else UNKNOWN.raise_()
 
     async def _forward_for_packer(
         self,
@@ -186,8 +190,9 @@ class OrderRoutes:
         packer: str,
     ) -> msgspec.Raw:
         limited = _as_packer(context)
-        shard = await self._ids.of_order(context.args.order, context.deadline)
-        return await self._forwarder.forward_as_staff(limited, shard, packer)
+        with _explaining_absence():
+            shard = await self._ids.of_order(context.args.order, context.deadline)
+            return await self._forwarder.forward_as_staff(limited, shard, packer)
 
     # --- Calls that span all shards --------------------------------------------------
 
@@ -278,6 +283,17 @@ def _as_packer[A: Arguments](context: RequestContext[A]) -> RequestContext[A]:
             "forbidden", f"The argument {min(others)} needs the permission Orders."
         )
     return replace(context, args=replace(context.args, as_packer=True))
+
+
+@contextmanager
+def _explaining_absence() -> Iterator[None]:
+    """Reword ``not_found`` for a packer, who may hold a cancelled order's parcel."""
+    try:
+        yield
+    except ApiError as error:
+        if error.code != "not_found":
+            raise
+        raise ApiError("not_found", packing.ABSENT) from None
 
 
 def _encode(response: dict[str, object]) -> msgspec.Raw:

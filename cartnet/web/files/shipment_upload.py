@@ -11,6 +11,7 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.importer.uploads.recipients import Recipient
+from cartnet.shop.orders import packing
 from cartnet.shop.orders.calls import SHIP_ORDER
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.web.files import shipment_orders
@@ -63,7 +64,8 @@ class ShipmentUpload:
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self.calls, self.environment.clock, request)
-        await shop.require_right("packing")
+        rights = await shop.require_right("packing")
+        absent = "The shop has no such order." if "orders" in rights else packing.ABSENT
         chosen = [query.get(name, "") for name in COLUMN_PARAMETERS]
         report = await read_upload(self.environment, read_parcels, data, *chosen)
         if not (report.order_column and report.tracking_column):
@@ -85,7 +87,7 @@ class ShipmentUpload:
             found = await shipment_orders.look_up(shop, some)
             # Comparing names is slow, and one order can have all of the file's rows.
             plans = (
-                (n, _plan(found.get(n), parcels[n], shared, skip_warnings))
+                (n, _plan(found.get(n), parcels[n], shared, skip_warnings, absent))
                 for n in some
             )
             due = await self.environment.in_thread(dict, plans)
@@ -136,12 +138,19 @@ def _compare(parcel: Parcel, order: Order) -> str:
 
 
 def _plan(
-    order: Order | None, parcels: list[Parcel], shared: set[str], skip_warnings: bool
+    order: Order | None,
+    parcels: list[Parcel],
+    shared: set[str],
+    skip_warnings: bool,
+    absent: str,
 ) -> list[Parcel]:
-    """Set the outcome of one order's rows, and return those that change the order."""
+    """Set the outcome of one order's rows, and return those that change the order.
+
+    :param absent: The reason to give if the order was not found.
+    """
     if order is None:
         for parcel in parcels:
-            parcel.reason = "The shop has no such order."
+            parcel.reason = absent
         return []
     is_shipped = order.delivery in ("shipped", "returned")
     # An order that was reopened for a replacement must not ship with its old label.

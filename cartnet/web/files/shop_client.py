@@ -118,11 +118,13 @@ class ShopClient:
         caller = self._caller if first else FollowUpCaller(self._caller)
         return msgspec.json.encode(await self._calls.call(request, caller))
 
-    async def require_right(self, right: str) -> None:
-        """Check a right before any of the calls behind a file is made.
+    async def require_right(self, right: str) -> set[str]:
+        """Check a right before a file's first call, and return all the user's rights.
 
         :raises ApiError: ``forbidden`` if the user lacks it.
         """
         own = await self.send(GET_RIGHTS(), first=True)
-        if right not in with_implied_rights(own.rights):
+        rights = with_implied_rights(own.rights)
+        if right not in rights:
             raise ApiError("forbidden", f"This needs the permission {right}.")
+        return rights

@@ -16,7 +16,7 @@ from cartnet.shop.sessions.users import RIGHTS
 from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.withdrawals.holds_job import HoldsJob
 from tests.fake_stripe.server import TEST_KEY, FakeStripe
-from tests.shop.order_table.kinds import KINDS, TWO_MUGS
+from tests.shop.order_table.kinds import KINDS, TWO_MUGS, exchange
 from tests.shop.order_table.shop import BUYER, EMAIL, REFERENCE, TableShop
 from tests.shop.order_table.steps import STEPS
 from tests.shop.payments.steps import bank
@@ -144,6 +144,18 @@ def test_she_finds_only_her_orders(shop):
         shop.check_hidden(order)
 
 
+def test_she_is_told_not_to_ship_an_order_that_has_gone(shop):
+    """The same words answer an unknown id, so they reveal nothing."""
+    order = shop.paid()
+    shop.mark(order, "packed")
+    shop.staff("cancel_order", order=order)
+
+    for call in ("get_order", "ship_order"):
+        for name in (order, f"{order}0", "unknown"):
+            with pytest.raises(ApiError, match="may have been cancelled"):
+                shop.ask(call, shop.pia, order=name)
+
+
 def test_only_a_new_shipment_renews_her_week(shop):
     order = shop.paid()
     first = {"order": order, "tracking": "T-1", "key": "first"}
@@ -216,7 +228,9 @@ def test_she_gets_only_the_listed_fields(shop, kind):
     shop.staff("note_order", order=order, internal_note="SECRET")
     shop.staff("annotate_order", order=order, meta=[["key", '"SECRET"']])
     responses = shop.ask("find_orders", shop.pia)["orders"]
-    if shop.attempt("ship_order", order=order) == "ok":
+    outcome = shop.attempt("ship_order", order=order)
+    assert outcome == {"pre-order": "held", "counter sale": "not_found"}.get(kind, "ok")
+    if outcome == "ok":
         shop.staff("mark_order", order=order, delivery="shipped", note="SECRET")
         shipped = [
             shop.view(order),
@@ -254,6 +268,56 @@ def test_she_collects_only_what_is_due_on_delivery(shop):
         assert "payment_method" not in shop.view(order)
     check_fields(shop.ask("ship_order", shop.pia, order=invoiced))
     assert shop.get(invoiced)["due_at"]
+
+
+def test_she_hands_over_a_pickup_with_a_choice(shop):
+    counter = {"id": "shop", "name": "Shop", "price": 0, "pickup": True}
+    shop.change(shipping_methods=[counter | {"countries": ["*"]}])
+    grind = {"label": "Grind", "choices": ["Whole", "Fine"]}
+    shop.staff("put_item", item="tea", name="Tea", price=900, stock=5, text_field=grind)
+    shop.method = "on_delivery"
+    order = shop.check_out("tea", text="Fine")
+
+    hers = shop.view(order)
+    [line] = hers["lines"]
+    assert line["choice_label"] == "Grind"
+    assert line["texts"] == [{"text": "Fine", "quantity": 2}]
+    assert hers["shipping_method"]["pickup"]
+    assert hers["total"] == 1800
+    assert shop.mark(order, "packed") == shop.mark(order, "shipped") == "ok"
+    owed = shop.staff("find_orders", owed_on_delivery=True)["orders"]
+    assert [each["id"] for each in owed] == [order]
+
+
+def test_she_ships_a_preorder_once_it_has_arrived(shop):
+    order = shop.paid("vase")
+    assert shop.found(status="placed", delivery="open") == set()
+    shop.staff("change_items", items=[{"ids": ["vase"], "preorder_date": ""}])
+    shop.staff("release_preorders", item="vase")
+
+    assert shop.found(status="placed", delivery="open") == {order}
+    assert shop.mark(order, "shipped") == "ok"
+
+
+def test_she_does_not_ship_an_exchange_whose_original_was_refunded(shop):
+    original, free = exchange(shop)
+    shop.staff("refund_order", order=original, **TWO_MUGS)
+
+    assert shop.found(on_hold=True) == {free}
+    check_fields(shop.view(free))
+    assert shop.mark(free, "shipped") == "held"
+
+
+def test_her_corrected_tracking_number_reaches_the_addition(shop):
+    order = shop.paid()
+    STEPS["adding"].take(shop, order)
+    [addition] = [each["id"] for each in shop.view(order)["additions"]]
+    shop.pay(addition)
+    for each in (order, addition):
+        assert shop.mark(each, "shipped", tracking="T-1") == "ok"
+
+    assert shop.mark(order, "shipped", tracking="T-2") == "ok"
+    assert shop.view(addition)["tracking"] == "T-2"
 
 
 def test_each_filter_is_allowed_or_forbidden(shop):

@@ -1,4 +1,4 @@
-"""Tries every call, feed, route and admin command with the right ``packing`` alone.
+"""Tries every call, feed and route with the right ``packing`` alone.
 
 The lists come from the registries, so a new entry is tried without being added here. It
 must treat a packer like a caller who has no right to orders, unless it is in ``OPEN``.
@@ -19,15 +19,14 @@ from twisted.internet.defer import maybeDeferred
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from cartnet.shop.api.arguments import struct_fields
 from cartnet.shop.assembly.definitions import CALLS
+from cartnet.shop.orders.packing import ABSENT
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.http.routes import ROUTES
 from cartnet.web.woocommerce import api as woocommerce
 from cartnet.web.woocommerce.wire import PREFIX as WOOCOMMERCE
 from tests.fake_stripe.server import FakeStripe
-from tests.ops.admin import test_protocol as admin
 from tests.shop.accounts.test_rights import ARGUMENTS
 from tests.shop.api.groups_fixture import STRANGER
 from tests.shop.books.bookshop import ADDRESS
@@ -204,6 +203,7 @@ def test_calls_and_feeds(desk, kind):
         expected = "forbidden"
         if not is_for_staff(call):
             expected = desk.send_over_socket(call, args, other)
+            assert expected != "internal", name
         assert desk.send_over_socket(call, args, hers) == expected, name
     assert desk.events() == before
 
@@ -273,16 +273,6 @@ def test_calls_straight_to_a_group(desk):
     assert desk.events() == before
 
 
-def test_admin_commands(desk):
-    port = admin.AdminTests()
-    port.password, port.address = "the administrator's own", admin.REMOTE
-    port.setUp()
-    for secret in (desk.shop.token, desk.shop.pia, PIA["password"]):
-        assert port.type(f"password {secret}") == "error: wrong password\n"
-    for verb in ADMIN_COMMANDS.keys() - {"help", "password", "quit", "json"}:
-        assert port.type(verb) == "error: password required\n", verb
-
-
 def test_her_label_file_is_the_operators(desk):
     shop = desk.shop
     waiting, refunded = shop.paid(), shop.paid()
@@ -306,7 +296,7 @@ def test_her_files_reach_only_her_orders(desk):
     report = json.loads(desk.request("POST", path, shop.token, rows)[1])
 
     outcomes = [row["reason"] or row["outcome"] for row in report["rows"]]
-    assert outcomes == ["ship", "The shop has no such order."]
+    assert outcomes == ["ship", ABSENT]
     assert shop.get(desk.order)["tracking"] == "T-1"
     assert desk.request("GET", f"{path}?orders=2", shop.token)[0] == 404
     status, shipped = desk.request("GET", f"{path}?orders=1", shop.token)

@@ -129,6 +129,7 @@ export class OrderDetail {
   async #load() {
     if (this.#submission.isBusy || (document.hidden && this.order)) return;
     const showError = (error) => {
+      if (this.account.isPacker && error.code === "not_found") this.#clear();
       if (!this.order) setChildren(this.loading, errorNotice(error));
     };
     await attempt(async () => {
@@ -145,6 +146,16 @@ export class OrderDetail {
         this.#loadUsername(order),
       ]);
     }, showError);
+  }
+
+  /** Remove an order that a packer may no longer read, such as one that was cancelled. */
+  #clear() {
+    this.order = undefined;
+    this.#shownSignature = "";
+    this.loading.hidden = false;
+    for (const each of [this.notices, this.body, this.actions]) each.hidden = true;
+    setChildren(this.badges);
+    this.slips.show([]);
   }
 
   /** Load the order's own withdrawals, and those of the earlier orders that its holds name. */
@@ -191,6 +202,7 @@ export class OrderDetail {
     this.order = order;
     this.loading.hidden = true;
     this.body.hidden = false;
+    this.actions.hidden = false;
     this.title = `Order ${orderName(order)}`;
     this.retitle();
     const { isPacker } = this.account;
