@@ -160,6 +160,35 @@ def test_she_ships_one_order_and_corrects_its_parcels(shop, page):
     check_page(page)
 
 
+def test_the_owner_learns_which_note_reaches_her(browsers, shop, page):
+    view = f"orders/{sell(shop, 'Finn Adler')['id']}"
+    owner = open_page(browsers, shop, view, PHONE)
+    button(owner, "Add note").click()
+    expect(dialog(owner, "Add a note")).to_contain_text("packers do not")
+    button(dialog(owner, "Add a note"), "Cancel").click()
+    button(owner, "Correct details").click()
+    dialog(owner, "Correct order").get_by_label("Order note").fill("Add a sample")
+    button(dialog(owner, "Correct order"), "Save").click()
+    expect(dialog(owner, "Correct order")).to_be_hidden()
+
+    page.goto(f"/operator#{view}")
+    for part in ("#view", ".slip"):
+        expect(page.locator(part)).to_contain_text("Add a sample")
+
+
+def test_her_open_page_notices_a_cancellation(browsers, shop, page):
+    browsers.allow_error("status of 404")
+    order = sell(shop, "Eva Brandt")
+    page.goto(f"/operator#orders/{order['id']}")
+    expect(button(page, "Mark as packed")).to_be_visible()
+    shop.operator.call("cancel_order", {"order": order["id"]}, key=order["id"])
+
+    expect(page.get_by_text("may have been cancelled")).to_be_visible(timeout=15_000)
+    expect(button(page, "Mark as")).to_have_count(0)
+    expect(page.locator(".slip")).to_have_count(0)
+    check_page(page)
+
+
 def test_she_is_offered_no_way_past_a_hold(shop, page):
     order = sell(shop, "Dora Lang")
     refund(shop, order, 2)

@@ -85,7 +85,9 @@ function addNote(order, done) {
     title: `Add a note to order ${orderName(order)}`,
     fields: [
       new TextField("internal_note", "Note", {
-        hint: "Visible only to staff. It cannot be edited later.",
+        hint:
+          "Only staff with the permission Orders see it, so packers do not. It cannot be edited " +
+          "later. To put a text on the packing slip, change the order note under “Correct details”.",
         missing: "Enter a note.",
         lines: 4,
         maxlength: NOTE_CHARACTERS_MAX,
@@ -280,9 +282,10 @@ function fixedPlace({ country, region }, countries) {
 /** Create fields for the contact. A structured address has the name and the address already. */
 function contactFields({ contact = {}, address, marketing_consent: consent, user }, shop) {
   const isRecipient = (name) => name === "name" || name === "address";
-  const isUsed = (name) => name === "email" || contact[name] || shop.info?.ask?.includes(name);
+  const isUsed = (name) =>
+    ["email", "phone", "note"].includes(name) || contact[name] || shop.info?.ask?.includes(name);
   return Object.entries(CONTACT_FIELDS)
-    .filter(([name]) => (isRecipient(name) ? !address : isUsed(name) || name === "phone"))
+    .filter(([name]) => (isRecipient(name) ? !address : isUsed(name)))
     .map(
       ([name, { label, multiline }]) =>
         new TextField(`contact.${name}`, label, {
@@ -290,6 +293,9 @@ function contactFields({ contact = {}, address, marketing_consent: consent, user
           missing: isRecipient(name) && contact[name] && "This cannot be empty.",
           lines: multiline ? 3 : 1,
           maxlength: multiline ? NOTE_CHARACTERS_MAX : CONTACT_CHARACTERS_MAX,
+          ...(name === "note" && {
+            hint: "Printed on the packing slip. The customer sees it too.",
+          }),
           ...(name === "email" && {
             ...EMAIL_INPUT,
             hint:
