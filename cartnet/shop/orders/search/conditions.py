@@ -100,7 +100,7 @@ def sql_conditions(
         conditions.append(f"log_index NOT IN ({build_held_query(tables)})")
     if criteria.on_hold:
         conditions.append(on_hold_sql(build_held_query(tables)))
-    if criteria.as_packer:
+    if criteria.as_packer and not is_to_pack:  # A packer may read all of that list.
         readable, parameters = packing.build_readable_condition(tables, criteria.now)
         conditions.append(readable)
         values += parameters
