@@ -7,26 +7,18 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from decimal import Decimal
 from typing import TYPE_CHECKING, Final
+
+from cartnet.importer.products.values.packaging import parse_content
+from cartnet.shop.api.field_types import NetContent, is_valid
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-_UNITS: Final = {
-    name: unit
-    for unit, names in {
-        "g": "g gr gram grams gramm",
-        "kg": "kg kilo",
-        "ml": "ml",
-        "cl": "cl",
-        "l": "l ltr liter liters litre litres",
-    }.items()
-    for name in names.split()
-}
 _AMOUNT: Final = re.compile(
-    r"(?:([1-9][0-9]{0,2}) ?[xX×] ?)?(0|[1-9][0-9]{0,4})(?:[.,]([0-9]{1,3}))?"
-    r" ?([A-Za-z]+)\.?"
+    r"([1-9][0-9]{0,2} ?[x×] ?)?(0|[1-9][0-9]{0,4})(?:[.,]([0-9]{1,3}))?"
+    r" ?(g|gr|grams?|gramm|kg|kilo|ml|cl|l|ltr|liters?|litres?)\.?",
+    re.IGNORECASE | re.ASCII,
 )
 _MULTIPACK: Final = re.compile(
     r"[0-9] ?(?:[x×]|er\b|st|pc)|[x×] ?[0-9]|pack(?!ung|ag)|set\b|\b(?:case|box|duo)\b"
@@ -45,22 +37,13 @@ def find_net_content(title: str, values: Sequence[str]) -> str | None:
     others = [title, *(each for each in values if each not in numbered)]
     if len(numbered) != 1 or any(map(_MULTIPACK.search, others)):
         return None
-    return _parse_amount(numbered[0])
-
-
-def _parse_amount(text: str) -> str | None:
-    match = _AMOUNT.fullmatch(text)
-    if match is None or (unit := _UNITS.get(match[4].lower())) is None:
+    if not (match := _AMOUNT.fullmatch(numbered[0])):
         return None
-    count, whole, fraction, name = match.groups("")
+    count, whole, fraction, unit = match.groups("")
     # 5G is a network, and 2L and 32L are sizes of clothes.
-    if name in ("G", "L") and not (count or fraction or whole == "1"):
+    if unit in ("G", "L") and not (count or fraction or whole == "1"):
         return None
-    if len(fraction) == 3 and whole != "0":
-        if unit not in ("g", "ml"):
-            return None  # 1.500 kg may be a bag or a pallet.
-        whole, fraction = whole + fraction, ""
-    amount = Decimal(f"{whole}.{fraction}") * int(count or 1)
-    if unit == "cl":
-        amount, unit = amount * 10, "ml"
-    return f"{amount.normalize():f} {unit}" if 0 < amount < 1_000_000 else None
+    if len(fraction) == 3 and whole != "0" and unit[0].lower() not in "gm":
+        return None  # 1.500 kg may be a bag or a pallet.
+    content = parse_content(numbered[0])
+    return content if content and is_valid(content, NetContent) else None

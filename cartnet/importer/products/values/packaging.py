@@ -102,7 +102,7 @@ def read_net_content(row: ProductRow, header: Header) -> str | None:
     text = row.text("net_content")
     if not text or (header.is_own_export and is_valid(text, NetContent)):
         return text
-    content = _parse_content(
+    content = parse_content(
         text, row.text("content unit") or header.title_of("net_content")
     )
     if content is None or not is_valid(content, NetContent):
@@ -111,7 +111,8 @@ def read_net_content(row: ProductRow, header: Header) -> str | None:
     return content
 
 
-def _parse_content(text: str, unit_hint: str) -> str | None:
+def parse_content(text: str, unit_hint: str = "") -> str | None:
+    """Return an amount such as ``6 x 33 cl`` in the shop's units, or None."""
     match = _CONTENT.fullmatch(_fold(text))
     if match is None:
         return None
