@@ -37,10 +37,11 @@ from cartnet.importer.products.parsed_file import COLUMN_OF, ParsedFile
 from cartnet.importer.products.prices.reader import PriceReader
 from cartnet.importer.products.scratch import DiskList
 from cartnet.importer.products.values.shipping import local_weight_unit
-from cartnet.importer.products.values.stock import take_addition
+from cartnet.importer.products.values.stock import is_count, take_addition
 from cartnet.importer.products.values.values import read_fields
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Row
+from cartnet.importer.rows.shown_cells import with_plus_signs
 from cartnet.importer.rows.text import SCIENTIFIC_ID, quoted, shorten
 from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.commands import StagedItem
@@ -154,6 +155,7 @@ class TableReader:
         self._struck_rows = table.sheet.struck_rows(
             [at for role in ("name", "price") for at in header.positions.get(role, ())]
         )
+        self._has_counts = header.is_own_export
         self._list_rows: ListRows | None = None
         if header.platform is PRICE_LIST:
             self._list_rows = ListRows(
@@ -269,7 +271,8 @@ class TableReader:
         return self._list_rows.parse(self._watched_cells())
 
     def _watched_cells(self) -> Iterator[tuple[int, Row]]:
-        for number, cells in self._table.rows():
+        table, stock = self._table, self._header.positions.get("stock", ())
+        for number, cells in with_plus_signs(table.sheet, table.rows(), stock):
             if not self._reason_to_omit(number):
                 self._unknown_columns.survey(number, cells)
                 self._contents.survey(number, cells)
@@ -290,6 +293,7 @@ class TableReader:
             self._leave_out(row)
             return
         self._completer.survey(row)
+        self._has_counts = self._has_counts or is_count(row.text("stock"))
         self._rows.append(row)
         if row.error:
             self._parsed.add_error(self._position(row), None, row.error)
@@ -468,7 +472,7 @@ class TableReader:
                     " from; give the row a SKU or another name",
                 )
             self._check_optional_stock(item_row.row)
-            units = take_addition(item_row, self._context)
+            units = take_addition(item_row, self._context, has_counts=self._has_counts)
             price, former_price, sale, terms = self._prices.convert(item_row)
             fields = read_fields(item_row, self._context)
         except InvalidCell as error:

@@ -87,19 +87,19 @@ def xlsx_shows_three_decimals(data: bytes, sheet: str, column: int) -> bool:
     return False
 
 
-def xls_number_formats(data: bytes, sheet: str) -> NumberFormats:
+def xls_number_formats(data: bytes, sheet: str, having: str = "") -> NumberFormats:
     with suppress(Exception), _open_xls(data) as book:
         codes = [book.format_map[each.format_key].format_str for each in book.xf_list]
         return {
             (number, at): codes[cell.xf_index]
             for number, row in enumerate(book.sheet_by_name(sheet).get_rows(), 1)
             for at, cell in enumerate(row)
-            if isinstance(cell.value, float)
+            if isinstance(cell.value, float) and having in codes[cell.xf_index]
         }
     return {}
 
 
-def xlsx_number_formats(data: bytes, sheet: str) -> NumberFormats:
+def xlsx_number_formats(data: bytes, sheet: str, having: str = "") -> NumberFormats:
     with (
         suppress(KeyError, zipfile.BadZipFile),
         zipfile.ZipFile(io.BytesIO(data)) as parts,
@@ -107,11 +107,13 @@ def xlsx_number_formats(data: bytes, sheet: str) -> NumberFormats:
         head, _, styles = parts.read("xl/styles.xml").partition(b"cellXfs")
         by_id = {"9": "0%", "10": "0.00%"}  # These are built in.
         by_id |= {f["numFmtId"]: f["formatCode"] for f in _elements(head, "numFmt")}
+        by_id = {each: code for each, code in by_id.items() if having in code}
         ids = (each.get("numFmtId", "") for each in _elements(styles, "xf"))
         codes = {b"%d" % at: by_id.get(each) for at, each in enumerate(ids)}
+        xml = _sheet_xml(parts, sheet) if by_id else b""
         return {
             (int(cell[2]), column_position(cell[1].decode()) or 0): code
-            for cell in _STYLED_CELL.finditer(_sheet_xml(parts, sheet))
+            for cell in _STYLED_CELL.finditer(xml)
             if (code := codes.get(cell[3]))
         }
     return {}

@@ -42,10 +42,10 @@ class OdsLayout:
             if height * width > 1:
                 yield (top, left), (top + height - 1, left + width - 1)
 
-    def number_formats(self, sheet: str) -> NumberFormats:
+    def number_formats(self, sheet: str, having: str = "") -> NumberFormats:
         """Return each number's Excel format: ``0%``, or its quoted visible text."""
         formats: NumberFormats = {}
-        for rows, columns, xml in self._cells(sheet, ":value="):
+        for rows, columns, xml in self._cells(sheet, having or ":value="):
             if "value" in (attributes := _tag_attributes(xml)):
                 shown = _EXPONENT_OR_QUOTE.sub("", text_of(xml.partition(">")[2]))
                 code = f'"{shown or attributes.get("currency", "")}"'

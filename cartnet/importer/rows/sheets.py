@@ -66,6 +66,7 @@ class Sheet:
     :ivar struck_rows: returns the rows with struck-out text in any of the given
         columns.
     :ivar shows_three_decimals: tells whether a column shows 1.25 as 1.250.
+    :ivar number_formats: returns at least the formats that contain the given text.
     :ivar comments: returns the comments and text boxes of the whole workbook.
     :ivar fraction_read: tells how far the rows have been read.
     """
@@ -83,7 +84,7 @@ class Sheet:
         default=lambda _: frozenset()
     )
     shows_three_decimals: Callable[[int], bool] = field(default=lambda _: False)
-    number_formats: Callable[[], NumberFormats] = dict
+    number_formats: Callable[[str], NumberFormats] = field(default=lambda _: {})
     comments: Callable[[], list[str]] = list
     fraction_read: Callable[[], float] = float
     read_with_errors: Callable[[], Iterator[tuple[int, Row]]] | None = None

@@ -25,6 +25,7 @@ _FORMAT_PART: Final = re.compile(
 )
 """Matches a part of a number format. Its groups hold the text that is displayed."""
 
+_LEADING_PLUS: Final = re.compile(r'(?:\[[^]]*\]|["\\ ])*\+')
 _THOUSANDS: Final = re.compile(r"(?<=\d)(?=(?:\d{3})+$)")
 
 
@@ -69,7 +70,7 @@ def shown_rows(
 
     :param covered: selects the columns of a merged cell that get its value.
     """
-    formats = sheet.number_formats()
+    formats = sheet.number_formats("")
 
     def add_format(cell: Cell, number_format: str | None) -> Cell:
         if isinstance(cell, Decimal) and number_format:
@@ -134,6 +135,23 @@ def with_unit(cell: Cell, find_unit: Callable[[str], str | None]) -> Cell:
     words = re.sub(r"[\d\s#?@.,'\u2019()/+-]+", " ", shown).strip()
     unit = "%" if "%" in words else find_unit(words)
     return f"{cell:f} {unit}" if unit else cell
+
+
+def with_plus_signs(
+    sheet: Sheet, rows: Iterable[tuple[int, Row]], columns: Sequence[int]
+) -> Iterator[tuple[int, Row]]:
+    """Yield rows with the text ``+12`` where a format in ``columns`` shows 12 so."""
+    formats = sheet.number_formats("+") if columns else {}
+
+    def add_sign(cell: Cell, number: int, at: int) -> Cell:
+        is_signed = at in columns and _LEADING_PLUS.match(formats.get((number, at), ""))
+        if is_signed and isinstance(cell, Decimal) and cell > 0 and cell == int(cell):
+            return f"+{int(cell)}"
+        return cell
+
+    for number, row in rows:
+        signed = (add_sign(cell, number, at) for at, cell in enumerate(row))
+        yield number, list(signed) if formats else row
 
 
 def as_shown_code(cell: Cell) -> Cell:

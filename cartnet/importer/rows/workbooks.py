@@ -191,10 +191,11 @@ class Workbook:
         in_ods = self._ods.struck_rows(name, columns)
         return struck_xlsx_rows(self._data, name, columns).union(in_ods)
 
-    def number_formats(self, name: str) -> NumberFormats:
+    def number_formats(self, name: str, having: str = "") -> NumberFormats:
         if self._data.startswith(_OLE):
-            return xls_number_formats(self._data, name)
-        return xlsx_number_formats(self._data, name) or self._ods.number_formats(name)
+            return xls_number_formats(self._data, name, having)
+        in_xlsx = xlsx_number_formats(self._data, name, having)
+        return in_xlsx or self._ods.number_formats(name, having)
 
     def shows_three_decimals(self, name: str, column: int) -> bool:
         """Return whether a column of an Excel sheet shows 1.25 as 1.250."""

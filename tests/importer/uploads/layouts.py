@@ -22,6 +22,8 @@ _FORMATS = {
     "order": '"Order "0',
     "date": "d/m/yy",
     "voucher": '"GV-"0000',
+    "signed": '[Blue]"+"0;-0;0',
+    "+": '0" +"',
 }
 
 
@@ -43,6 +45,8 @@ class Cell:
     def shown(self):
         if self.unit == "voucher":
             return f"GV-{self.value:04}"
+        if self.unit == "signed":
+            return f"{self.value:+}"
         return f"{self.value} {self.unit}".strip()
 
     @property

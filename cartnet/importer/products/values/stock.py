@@ -56,6 +56,8 @@ Only one of the groups matches, and it holds the number to use.
 _FEW: Final = re.compile(r"(?:<=?|≤|under|less than|unter|weniger als) ?(?![01]\Z)\d+")
 
 _SIGNED: Final = re.compile(r"[+−-] ?[0-9]")
+_COUNT: Final = re.compile(r"\s*[0.,]*[1-9]")
+_ZERO: Final = re.compile(r"0(?:[.,]0+)?")
 _EXACT: Final = re.compile(r"[+−-]? ?[0-9][0-9.,\s'’]*")
 _AMBIGUOUS: Final = re.compile(r"[+−-]? ?[0-9]{1,3}[.,][0-9]{3}")
 _PLUS: Final = Note(
@@ -137,19 +139,27 @@ def read_stock(item: ItemRow, context: Context) -> Stock:
     return Stock(units, True if units is not None or row.text("tracker") else None)
 
 
-def take_addition(item: ItemRow, context: Context) -> int | None:
+def is_count(stock: str) -> bool:
+    """Return whether a stock is a number other than 0, and has no sign."""
+    return _COUNT.match(stock) is not None
+
+
+def take_addition(item: ItemRow, context: Context, *, has_counts: bool) -> int | None:
     """Return the units that a row adds to the stock, if it has a cell for that.
 
     A signed stock that is to be added moves to the role ``add_stock``.
 
+    :param has_counts: whether the column of stock holds counts, as an export does.
+        Otherwise its 0 is a change too, and does not empty the stock.
     :raises InvalidCell: if the cell is not a whole number.
     """
     row, choice, role = item.row, context.options.signed_stock, "add_stock"
     is_shared = row.share is not None and bool(item.parents)
     stock = (item.parents[0] if is_shared else row).text("stock").strip()
+    is_change = _SIGNED.match(stock) or (_ZERO.fullmatch(stock) and not has_counts)
     if choice is None and stock.startswith("+"):
         row.notes.append(_PLUS)
-    elif choice == "add" and _SIGNED.match(stock):
+    elif choice == "add" and is_change:
         if is_shared or "location stock" in row.lists or row.text("add_stock"):
             reason = "enter the units of each variant in a column titled Add stock"
             raise InvalidCell("stock", f"{quoted(stock)} cannot be added: {reason}")

@@ -434,7 +434,7 @@ export class ImportPage {
       "Add numbers such as +12 to the stock",
       answer === "add",
       (checked) => this.#choose({ signed_stock: checked ? "add" : "set" }),
-      "Numbers without a sign replace the stock.",
+      "Numbers without a sign replace the stock. If 0 is the only one, it changes nothing.",
     );
   }
 
