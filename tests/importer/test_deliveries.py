@@ -17,6 +17,7 @@ from cartnet.shop.catalogue import deliveries
 from cartnet.tools.catalogue_upload import call_directly, run_blocking
 from cartnet.web.files.plan_runners import PlanHost
 from tests.importer.importing_shop import ImportingShop, texts
+from tests.importer.uploads.layouts import Cell, Page, as_ods, as_xlsx
 
 CATALOGUE = "id,name,price,stock\ntea,Tea,4.00,5\nmug,Mug,9.00,2\n"
 DELIVERY = "SKU,Add stock\ntea,12\nmug,3\n"
@@ -43,7 +44,8 @@ class Shop(ImportingShop):
 
     def try_import(self, text, *, key=None, dry_run=False, **options):
         """Import a file, and return the report even if it has errors."""
-        file, chosen = BytesIO(text.encode()), ImportOptions(**options)
+        file = BytesIO(text.encode()) if isinstance(text, str) else text
+        chosen = ImportOptions(**options)
         plan = PlanHost(file, chosen, Currency(None, 2), self.today, call_directly)
         with closing(plan):
             run_blocking(read_plan(plan, lambda _: None))
@@ -115,12 +117,26 @@ def test_an_export_with_a_further_column_undoes_no_sale(shop) -> None:
 def test_a_repeated_delivery_needs_a_consent_that_works_once(shop) -> None:
     shop.import_text(DELIVERY)
     refused = shop.try_import("Add stock;SKU\r\n3;mug\r\n12;tea\r\n")
-    assert "This delivery was already added" in texts(refused)
+    assert "to 2 of the 2 items" in texts(refused)
     assert (refused.imported, answers(refused)["add_again"]) == (False, "1")
 
     shop.import_text(DELIVERY, add_again=1)
     assert answers(shop.try_import(DELIVERY, add_again=1))["add_again"] == "2"
     assert shop.stocks == {"tea": 29, "mug": 8}
+
+
+@pytest.mark.parametrize(("other_rows", "tea"), [("", 17), ("tea,1\n", 18)])
+def test_a_new_delivery_may_share_a_line(shop, other_rows, tea) -> None:
+    shop.import_text(DELIVERY)
+    text = f"SKU,Add stock\nmug,3\n{other_rows}"
+    refused = shop.try_import(text)
+    assert "a new delivery (add_again=1)" in refused.errors[0].reason
+    assert "This delivery" not in texts(refused)
+
+    preview = shop.try_import(text, dry_run=True, omit_added=True)
+    assert [each.warning for each in preview.notices] == [True]
+    shop.import_text(text, add_again=1)
+    assert shop.stocks == {"tea": tea, "mug": 8}
 
 
 def test_a_delivery_is_forgotten_after_its_time(shop, monkeypatch) -> None:
@@ -139,7 +155,7 @@ def test_a_corrected_file_adds_only_the_rest(shop) -> None:
     assert shop.stocks == {"tea": 5, "mug": 2}
     shop.import_text(mistyped, skip_bad_rows=True)
 
-    assert "for 1 of the 2 items: tea" in texts(shop.try_import(DELIVERY))
+    assert "to 1 of the 2 items in this file: tea" in texts(shop.try_import(DELIVERY))
     report = shop.import_text(DELIVERY, omit_added=True)
     assert (shop.stocks, report.changed) == ({"tea": 17, "mug": 5}, 1)
 
@@ -207,6 +223,14 @@ def test_too_many_items_are_refused(shop, monkeypatch) -> None:
     assert shop.stocks == {"tea": 5, "mug": 2}
 
 
+@pytest.mark.full
+def test_a_delivery_that_would_not_fit_into_a_request_is_refused(shop) -> None:
+    rows = "".join(f"{'ж' * 60}{at},Cup,3.00,1\n" for at in range(600))
+    report = shop.try_import(f"SKU,Name,Price,Add stock\n{rows}")
+    assert "split the file" in report.errors[0].reason
+    assert shop.stocks == {"tea": 5, "mug": 2}
+
+
 @pytest.mark.parametrize(
     ("choice", "stock"), [(None, (12, 0)), ("set", (12, 0)), ("add", (17, 1))]
 )
@@ -219,6 +243,31 @@ def test_a_signed_stock_is_set_unless_chosen_otherwise(shop, choice, stock) -> N
 def test_an_unsigned_stock_beside_signed_ones_is_set(shop) -> None:
     shop.import_text("SKU,Stock\ntea,+12\nmug,7\n", signed_stock="add")
     assert shop.stocks == {"tea": 17, "mug": 7}
+
+
+@pytest.mark.parametrize(("other_rows", "mug"), [("", 2), ("pot,Pot,7.00,4\n", 0)])
+def test_zero_is_a_count_only_beside_other_counts(shop, other_rows, mug) -> None:
+    text = f"SKU,Name,Price,Stock\ntea,Tea,4.00,+12\nmug,Mug,9.00,0\n{other_rows}"
+    shop.import_text(text, signed_stock="add")
+    assert (shop.stocks["tea"], shop.stocks["mug"]) == (17, mug)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("save", [as_xlsx, as_ods])
+@pytest.mark.parametrize(("unit", "stock"), [("signed", 17), ("+", 12), ("", 12)])
+def test_a_workbook_may_show_the_sign_by_its_format(
+    shop, tmp_path, save, unit, stock
+) -> None:
+    path = tmp_path / "workbook"
+    path.write_bytes(save(Page([["SKU", "Stock"], ["tea", Cell(12, unit)]])))
+    with path.open("rb") as file:
+        preview = shop.try_import(file, dry_run=True)
+    assert preview.items[0].stock == 12
+    assert ("signed_stock" in answers(preview)) == (unit == "signed")
+
+    with path.open("rb") as file:
+        shop.try_import(file, signed_stock="add")
+    assert shop.stocks["tea"] == stock
 
 
 def test_nothing_is_added_during_an_upgrade() -> None:

@@ -10,7 +10,7 @@ from zoneinfo import ZoneInfo
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base.limits import IMPORT_SHOWN_ITEMS_MAX, STOCK_MAX
+from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_SHOWN_ITEMS_MAX, STOCK_MAX
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
@@ -52,9 +52,9 @@ _TOO_FEW: Final = Note(
     "The file takes away more units than are in stock, which leaves 0 of {items}",
     is_warning=True,
 )
-_OMITTED: Final = Note("Nothing more is added to {items}, as you have chosen")
-_REPEATED: Final = Note(
-    "The same quantity is added once more to {items}, as you have chosen",
+_OMITTED: Final = Note(
+    "Nothing more is added to {items}, because you have chosen that this is the same"
+    " delivery",
     is_warning=True,
 )
 
@@ -95,6 +95,7 @@ class Delivery:
         self._parsed = parsed
         self._is_upgraded = is_upgraded
         self._lines: dict[str, _Line] = {}
+        self._encoded_bytes = 0
         self._first_excess_row: int | None = None
         self._unconfirmed: list[DeliveredLine] = []
         self._batch = ""
@@ -137,7 +138,7 @@ class Delivery:
             self.findings.add(_UNTRACKED, row)
         elif old and old.preorder_date:
             self.findings.add(_PREORDER, row)
-        elif len(self._lines) == DELIVERY_ITEMS_MAX:
+        elif self._is_full:
             self._first_excess_row = self._first_excess_row or row
         else:
             if outcome.stock + quantity < 0:
@@ -145,6 +146,13 @@ class Delivery:
             stock = min(max(outcome.stock + quantity, 0), STOCK_MAX)
             outcome = replace(outcome, stock=stock, stock_before=old and old.stock)
             self._lines[outcome.id] = _Line(row, quantity, outcome, not changes)
+            self._encoded_bytes += len(msgspec.json.encode({outcome.id: quantity}))
+
+    @property
+    def _is_full(self) -> bool:
+        """Whether one request to the shop has no room for a further item."""
+        is_too_long = self._encoded_bytes > IMPORT_PART_BYTES_MAX
+        return is_too_long or len(self._lines) == DELIVERY_ITEMS_MAX
 
     @property
     def quantities(self) -> dict[str, int]:
@@ -161,9 +169,7 @@ class Delivery:
         for each in (each for each in delivered if each.batch != self._batch):
             if options.omit_added:
                 self.findings.add(_OMITTED, self._lines.pop(each.item).row)
-            elif each.times <= options.add_again:
-                self.findings.add(_REPEATED, self._lines[each.item].row)
-            else:
+            elif each.times > options.add_again:
                 self._unconfirmed.append(each)
 
     def additions(self) -> Additions:
@@ -182,8 +188,9 @@ class Delivery:
         parsed = self._parsed
         if self._first_excess_row is not None:
             reason = (
-                f"one import adds stock to at most {DELIVERY_ITEMS_MAX} items: split"
-                " the file, or leave out some of its rows"
+                f"one import adds stock to at most {DELIVERY_ITEMS_MAX} items, or fewer"
+                " if their SKUs are very long: split the file into parts of at most"
+                f" {len(self._lines)} items"
             )
             return parsed.remark(self._first_excess_row, "add_stock", reason), []
         if not self._unconfirmed:
@@ -192,16 +199,18 @@ class Delivery:
         latest = max(each.added_at for each in self._unconfirmed)
         time = datetime.fromtimestamp(latest, ZoneInfo(parsed.options.timezone))
         times = max(each.times for each in self._unconfirmed)
-        others = len(self._lines) - len(rows)
         names = abbreviate(map(parsed.label, rows), len(rows))
-        text = (
-            f"The same quantities were already added on {time:%Y-%m-%d at %H:%M} for"
-            f" {len(rows)} of the {len(self._lines)} items: {names}."
-            if others
-            else f"This delivery was already added on {time:%Y-%m-%d at %H:%M}."
+        repeated = (
+            f"The same quantity was already added to {len(rows)} of the"
+            f" {len(self._lines)} items in this file: {names}. That was last done on"
+            f" {time:%Y-%m-%d at %H:%M}."
         )
-        reason = "this quantity was already added within the last day"
+        reason = (
+            "the same quantity was added within the last day: choose whether this is a"
+            f" new delivery (add_again={times}) or the same one (omit_added=true)"
+        )
+        rest = "If it is the same delivery, you can add only the rest of the file."
         return parsed.remark(rows[0], "add_stock", reason), [
-            Notice(text, {"add_again": str(times)}),
-            Notice("You can import only the rest of the file.", {"omit_added": "true"}),
+            Notice(repeated, {"add_again": str(times)}),
+            Notice(rest, {"omit_added": "true"}),
         ]

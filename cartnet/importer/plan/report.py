@@ -21,7 +21,7 @@ _LEAD_INS: Final = {
     "ignore_tax": "to ignore the file's tax",
     "update_options": "to update them",
     "signed_stock": "to add such numbers",
-    "add_again": "to add them again",
+    "add_again": "if this is a new delivery",
     "omit_added": "to do so",
     "content_from_options": "to use them",
     "encoding": "if so",

@@ -45,7 +45,8 @@ DELIVERY_KEPT_SECONDS: Final = 24 * 3600
 
 _ALREADY_ADDED: Final = CommandRejected(
     "conflict",
-    "Some of these quantities were already added within the last day.",
+    "Some of these quantities were already added within the last day. If this is a new"
+    " delivery, set add_again to the highest times that find_delivered_lines returns.",
     {"reason": "already_added"},
 )
 

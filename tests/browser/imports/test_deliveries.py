@@ -32,10 +32,10 @@ def test_a_colleague_is_asked_before_a_delivery_is_added_again(browsers, shop):
     import_one_item(first)
 
     click(second, "Import 1 item")
-    expect(second.get_by_text("This delivery was already added on")).to_be_visible()
+    expect(second.get_by_text("Is this a new delivery?")).to_be_visible()
     assert (shop.stock(item), violations(second)) == (17, [])
 
-    click(second, "Add everything again")
+    click(second, "New delivery: add everything")
     expect(second.get_by_text("17 → 29")).to_be_visible()
     import_one_item(second)
     assert shop.stock(item) == 29

@@ -39,11 +39,11 @@ const UNITS = { whole: "They are whole amounts", cents: "They are cents" };
  */
 const STOCK_QUESTIONS = {
   add_again: {
-    request: "Choose whether to add the delivery again.",
-    title: "Add this delivery again?",
+    request: "Choose whether this is a new delivery.",
+    title: "Is this a new delivery?",
     answers: (times) => [
-      ["Add only what is new", { add_again: "0", omit_added: "true" }],
-      ["Add everything again", { add_again: times, omit_added: "false" }],
+      ["New delivery: add everything", { add_again: times, omit_added: "false" }],
+      ["Same delivery: add only the rest", { add_again: "0", omit_added: "true" }],
     ],
   },
   signed_stock: {
