@@ -23,6 +23,8 @@ if TYPE_CHECKING:
 THINK_TIME_FACTOR: Final = 4
 """The mean pause between the clerk's steps, as a multiple of a shopper's."""
 
+INVOICE_PROBABILITY: Final = 0.4
+
 TRACKING_NUMBERS: Final = ("T0", "T1", "T2", "T3")
 """The tracking numbers that the clerk gives to parcels.
 
@@ -94,9 +96,7 @@ class Clerk(WorkloadClient):
             if random.random() < 0.8:
                 paid = random.choice(({"by": "cash"}, {"by": "card", "reference": key}))
                 args["paid"] = paid
-        if self._has_seen_settings and random.random() < 0.25:
-            args.pop("paid", None)
-            args["invoice_days"] = random.choice((1, 14))
+        args = self._maybe_put_on_invoice(args, quote)
         entered = await self.call(NAME, "create_order", args, key=key)
         repeated = await self.maybe_reuse_key(entered, CHECKOUT_REPEAT_PROBABILITY)
         if entered.outcome != "ok":
@@ -116,6 +116,21 @@ class Clerk(WorkloadClient):
         done = await gather(calls)
         reached["the buyers were listed"] += done[0].outcome == "ok"
         reached["a buyer was erased"] += done[-1].response == {"erased": 1}
+
+    def _maybe_put_on_invoice(
+        self, args: dict[str, Any], quote: Operation
+    ) -> dict[str, Any]:
+        """Sometimes have an order paid on invoice, if the quote offers a transfer."""
+        methods = {
+            each["id"] for each in (quote.response or {}).get("payment_methods", ())
+        }
+        if (
+            "bank_transfer" not in methods
+            or self.random.random() >= INVOICE_PROBABILITY
+        ):
+            return args
+        unpaid = {name: value for name, value in args.items() if name != "paid"}
+        return {**unpaid, "invoice_days": self.random.choice((1, 14))}
 
     def _draw_order(self) -> dict[str, Any]:
         random = self.random

@@ -110,6 +110,8 @@ class Copier(Clerk):
             paid = self.random.choice(({"by": "cash"}, _TRANSFER, _TRANSFER))
             args = {"paid": paid, "expected_total": total, **args}
             args.pop("invoice_days", None)
+        if "copied_from" not in args:
+            args = self._maybe_put_on_invoice(args, quote)
         done = await self.call(NAME, "create_order", args, key=self.new_key())
         reason = done.error.details.get("reason") if done.error else None
         if reason:
