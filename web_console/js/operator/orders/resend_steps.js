@@ -2,12 +2,14 @@
 // The steps that send an order's confirmation again. Once an invoice is due, it is a reminder.
 
 import { RESENDS_MAX } from "../../../generated/constants.js";
-import { ApiError } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { isOverdue, remindersOf } from "../../lib/invoice_terms.js";
 import { toast } from "../../lib/toast.js";
+import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
+import { attempt } from "../widgets/requests.js";
 import { updateOrder } from "./order_api.js";
 import { orderName } from "./order_labels.js";
 import { openReviewWarning } from "./restore_review.js";
@@ -50,13 +52,31 @@ function remind(order, done, { shop }) {
       `${total} ${isOverdue(order) ? "was" : "is"} due on ${date}.`,
       last && `The last reminder was sent on ${shop.formatDate(last.at)}.`,
     ],
-    notice: openReviewWarning("A payment may have been lost. Check your bank statement first."),
+    notice: [
+      openReviewWarning("A payment may have been lost. Check your bank statement first."),
+      openWithdrawalWarning(order),
+    ],
   });
+}
+
+/** Create a warning that shows only if the order has an open withdrawal. */
+function openWithdrawalWarning(/** @type {Api.Order} */ { id }) {
+  const notice = warningNotice(
+    "This order has an open withdrawal",
+    "Deal with it first. Until then, the order's page asks the customer not to pay.",
+  );
+  notice.hidden = true;
+  attempt(async () => {
+    const query = new URLSearchParams({ order: id, resolved: "false" });
+    const { withdrawals } = await api("GET", `/withdrawals?${query}`);
+    notice.hidden = withdrawals.length === 0;
+  });
+  return notice;
 }
 
 /**
  * @param {Api.Order} order @param {Done} done
- * @param {{ mail: string, title: string, facts?: (string | undefined)[], notice?: Node }} texts
+ * @param {{ mail: string, title: string, facts?: (string | undefined)[], notice?: Node[] }} texts
  */
 function openResendDialog(order, done, { mail, title, facts = [], notice }) {
   const email = isolateText(order.contact?.email);
