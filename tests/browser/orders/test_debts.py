@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
+from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import open_order, private_link
@@ -68,6 +68,7 @@ def debt(order):
 def erase(page, email=None):
     page.get_by_role("button", name="Erase data").click()
     modal = dialog(page, "Erase the data")
+    expect(modal).to_contain_text("Not paid yet")
     if email:
         modal.get_by_label("Type the email address").fill(email)
     modal.get_by_role("button", name="Erase data").click()
@@ -104,10 +105,23 @@ def test_deleting_an_account_names_its_debt(browsers, shop):
 
     in_more_menu(page, "Delete account …").click()
     modal = dialog(page, "Delete the account")
+    expect(modal).to_contain_text(f"Not paid yet: {total(order)}")
     modal.get_by_label(f"Type {user}").fill(user)
     modal.get_by_role("button", name="Delete account").click()
 
     expect(modal).to_contain_text(debt(order))
+
+
+def test_staff_who_cannot_see_orders_are_told_to_check_for_debts(browsers, shop):
+    staff = shop.create_account()
+    shop.operator.call("put_staff", {"user": staff, "rights": ["customers"]})
+    page = browsers.page()
+    log_in(page, staff)
+    page.goto(f"/operator#people/{shop.create_account()}")
+
+    in_more_menu(page, "Delete account …").click()
+
+    expect(dialog(page, "Delete the account")).to_contain_text("may still owe you")
 
 
 def test_an_order_has_a_receipt_only_once_it_is_paid(browsers, shop):

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import sys
+import time
 
 import pytest
 from playwright.sync_api import expect
@@ -19,6 +21,8 @@ from tests.browser.order_pages import (
 )
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
+from tests.released import clock
+from tests.released.rolling_shop import wait_until_started
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -40,6 +44,7 @@ def smtp():
 
 @pytest.fixture(scope="module")
 def shop(shop_folders, smtp):
+    """A shop that shipped an order on invoice 200 days ago."""
     extra = (
         "[shop]\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
@@ -47,11 +52,23 @@ def shop(shop_folders, smtp):
     )
     folder = shop_folders.mktemp("on-invoice") / "cluster"
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
-        cluster.start_all()
+        past = [sys.executable, clock.__file__, str(time.time() - 200 * DAY)]
+        cluster.start("past", "--role", "all", wrapper=past)
+        wait_until_started(cluster, "past")
         with cluster.operator() as operator:
             shop = ShopHelper(cluster, operator)
-            set_up(shop, {**GERMANY, **ACCOUNT})
-            yield shop
+            set_up(shop, {**GERMANY, **ACCOUNT, "withdrawal": True})
+            ship(shop, enter(shop))
+        cluster.stop()
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture(scope="module")
+def late_order(shop):
+    (order,) = shop.operator.call("find_orders", {"overdue": True})["orders"]
+    return order
 
 
 @pytest.fixture
@@ -194,24 +211,50 @@ def test_the_buyer_is_asked_to_pay_until_staff_record_the_payment(browsers, shop
     expect(page.locator(".order-progress")).not_to_contain_text("Paid")
 
 
-def test_a_late_invoice_is_to_do_and_gets_a_reminder(browsers, shop, smtp):
+def test_erasing_an_old_debt_is_preceded_by_a_warning(browsers, shop, late_order):
+    page = open_order(browsers, shop, late_order)
+    page.get_by_role("link", name="View customer").click()
+    expect(page.get_by_role("heading", level=1)).not_to_contain_text("Order")
+
+    page.get_by_role("button", name="Erase data").click()
+
+    debt = f"Not paid yet: €74.40 for order {late_order['number']}."
+    expect(dialog(page, "Erase the data")).to_contain_text(debt)
+
+
+def test_a_reminder_warns_of_a_withdrawal_and_of_a_restore(browsers, shop, smtp):
     order = ship(shop, enter(shop))
+    email = order["contact"]["email"]
+    link = re.search(r"/#/orders/\S+", mail_with(smtp, email, "within 30 days"))[0]
+    statement = {"name": "Café Eck", "email": email, "contract": str(order["number"])}
+    shop.operator.call("withdraw", statement)
+    buyer = browsers.page()
+    buyer.goto(link)
+    expect(buyer.get_by_text("Please do not pay until")).to_be_visible()
+    expect(buyer.get_by_text("IBAN DE02")).to_have_count(0)
+    page = open_order(browsers, shop, order)
+    page.route("**/restore-review?*", lambda route: route.fulfill(json={"review": {}}))
+
+    click_action(page, "Send reminder")
+
+    modal = dialog(page, "Send a reminder")
+    expect(modal.get_by_text("This order has an open withdrawal")).to_be_visible()
+    expect(modal.get_by_text("A payment may have been lost")).to_be_visible()
+
+
+def test_a_late_invoice_is_to_do_and_gets_a_reminder(browsers, shop, smtp, late_order):
+    order = late_order
+    ship(shop, enter(shop))
     invoice = eventually(
         lambda: fetch_order(shop, order)["documents"][0].get("number"),
         "it has a number",
     )
-    page = open_page(browsers, shop, "orders", 390)
-    expect(page.get_by_role("link", name="On invoice")).to_be_visible()
-    expect(page.get_by_role("link", name="Overdue")).to_have_count(0)
-    # Only the browser's clock can be put forward, so the server's count is replaced.
-    counts = {**shop.operator.call("get_order_counts"), "overdue": 1}
-    page.route("**/order-counts", lambda route: route.fulfill(json=counts))
-    page.clock.set_system_time(order["due_at"] + DAY)
-    page.goto("/operator#sales")
+    page = open_page(browsers, shop, "sales", 390)
     page.get_by_role("link", name="1 invoice overdue").click()
     expect(page.get_by_role("link", name="Overdue 1")).to_have_attribute(
         "aria-current", "true"
     )
+    expect(order_row(page, order)).to_contain_text("Overdue")
 
     page.goto(f"/operator#orders/{order['id']}")
     expect(page.get_by_text("On invoice. Payment was due on")).to_be_visible()
@@ -219,6 +262,7 @@ def test_a_late_invoice_is_to_do_and_gets_a_reminder(browsers, shop, smtp):
     page.get_by_role("button", name="Send reminder").click()
     modal = dialog(page, "Send a reminder")
     expect(modal).to_contain_text("€74.40 was due on")
+    expect(modal.get_by_text("open withdrawal")).to_be_hidden()
     modal.get_by_role("button", name="Send email").click()
 
     expect(page.get_by_text("Reminder sent")).to_be_visible()
@@ -230,3 +274,7 @@ def test_a_late_invoice_is_to_do_and_gets_a_reminder(browsers, shop, smtp):
     shop.operator.call("confirm_payment", payment)
     modal.get_by_role("button", name="Send email").click()
     expect(page.get_by_text("was changed elsewhere and is now paid")).to_be_visible()
+
+    page = open_page(browsers, shop, "orders")
+    expect(page.get_by_role("link", name="On invoice")).to_be_visible()
+    expect(page.get_by_role("link", name="Overdue")).to_have_count(0)

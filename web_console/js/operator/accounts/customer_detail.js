@@ -9,6 +9,7 @@ import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
 import { getAccount } from "../orders/aliases.js";
 import { loadAccountData, saveData } from "../orders/data_files.js";
+import { loadDebtWarning, possibleDebtWarning } from "../orders/debt_warning.js";
 import { nameOpenOrders } from "../orders/erasure_refusal.js";
 import { findOrders } from "../orders/order_api.js";
 import { buyerUrl, orderName, statusBadges } from "../orders/order_labels.js";
@@ -16,13 +17,15 @@ import { errorNotice, showErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, Submission } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
 
 export const ORDERS_MAX = 20;
 
 /** The view of one customer. */
 export class CustomerDetail {
+  #debtCheck = new Submission();
+
   constructor(user, { shop, account }) {
     Object.assign(this, { user, shop, account, title: user });
     this.backLink = h("a", { class: "back-link", href: "#people" }, icon("back"), "Customers");
@@ -79,7 +82,12 @@ export class CustomerDetail {
       !isOwn && button("Change email …", () => this.#changeEmail(email)),
       sessions > 0 && button("Log out everywhere …", () => this.#logOut()),
       seesOrders && button("Download data …", () => this.#download()),
-      !isOwn && button("Delete account …", () => this.#delete(), "away"),
+      !isOwn &&
+        button(
+          "Delete account …",
+          () => this.#debtCheck.run(this.actions, () => this.#delete()),
+          "away",
+        ),
     );
     setChildren(
       this.actions,
@@ -199,9 +207,12 @@ export class CustomerDetail {
     });
   }
 
-  #delete() {
+  async #delete() {
     openFormDialog({
       title: `Delete the account of ${this.user}?`,
+      notice: this.account.hasPermission("orders")
+        ? await loadDebtWarning({ user: this.user })
+        : possibleDebtWarning(),
       description:
         "This cannot be undone. The customer will be logged out, and their login, cart and " +
         "email address deleted. Their orders stay in your records, with names and addresses " +

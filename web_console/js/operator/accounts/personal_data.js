@@ -6,6 +6,7 @@ import { h, setChildren } from "../../lib/dom.js";
 import { isolateText } from "../../lib/format.js";
 import { EMAIL_INPUT } from "../../lib/input.js";
 import { buttonPair, loadAccountData, loadData, saveData } from "../orders/data_files.js";
+import { loadDebtWarning } from "../orders/debt_warning.js";
 import { nameOpenOrders } from "../orders/erasure_refusal.js";
 import { isGuest } from "../orders/order_labels.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
@@ -113,7 +114,7 @@ function confirmDownload(/** @type {Person} */ person) {
  * @param {Person} person
  * @param {(report: HTMLElement) => void} onErased
  */
-function confirmErasure(person, onErased) {
+async function confirmErasure(person, onErased) {
   const { email } = person;
   const erasure = new Erasure(person);
   const progress = h("div", { role: "status" });
@@ -124,6 +125,7 @@ function confirmErasure(person, onErased) {
   });
   openFormDialog({
     title: `Erase the data of ${isolateText(email)}?`,
+    notice: await loadDebtWarnings(person),
     description: "This cannot be undone.",
     fields: [typed],
     content: [
@@ -163,6 +165,19 @@ function listEffects(/** @type {Person} */ person) {
   ];
   const items = effects.map((text) => text && h("li", {}, text));
   return h("ul", { class: "stack-s muted" }, items);
+}
+
+/** Resolve to the warnings about debts. An account's is shown while its box is ticked. */
+function loadDebtWarnings(/** @type {Person} */ { email, guests, accounts }) {
+  const ofAccounts = accounts.map(async ({ name, input }) => {
+    const warning = await loadDebtWarning({ user: name });
+    if (!warning) return null;
+    const element = h("div", { hidden: !input.checked }, warning);
+    input.addEventListener("change", () => element.toggleAttribute("hidden", !input.checked));
+    return element;
+  });
+  const ofGuests = loadDebtWarning({ buyer: email }, ({ user }) => guests.includes(user ?? ""));
+  return Promise.all([ofGuests, ...ofAccounts]);
 }
 
 /** Erases the guests' orders and then each ticked account, and remembers what is gone. */

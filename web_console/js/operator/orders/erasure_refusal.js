@@ -2,11 +2,10 @@
 // Explains which orders keep a customer's data from being erased.
 
 import { ApiError } from "../../lib/api.js";
-import { formatMoney } from "../../lib/format.js";
-import { isBilled } from "../../lib/invoice_terms.js";
 import { formatList } from "../widgets/words.js";
+import { describeDebt, isDebt } from "./debt_warning.js";
 import { getOrder } from "./order_api.js";
-import { awaitsPaymentOnDelivery, listOrders, orderName } from "./order_labels.js";
+import { listOrders } from "./order_labels.js";
 
 /**
  * Throw an erasure's error again, with any open orders that have caused it, and their debts.
@@ -21,7 +20,7 @@ export async function nameOpenOrders(error) {
   const open = await Promise.all(ids.map((id) => getOrder(id).catch(() => ({ id }))));
   const owed = open.filter((order) => "status" in order).filter(isDebt);
   const others = open.filter(({ id }) => !owed.some((order) => order.id === id));
-  const debts = owed.map((each) => `${formatMoney(each.total, each)} for order ${orderName(each)}`);
+  const debts = owed.map(describeDebt);
   const sentences = [
     others.length > 0 && `${error.message} Still open: ${listOrders(others)}.`,
     debts.length > 0 &&
@@ -29,8 +28,4 @@ export async function nameOpenOrders(error) {
         "have marked that as paid, or 90 days after it was due.",
   ];
   throw new ApiError(error.code, sentences.filter(Boolean).join(" "));
-}
-
-function isDebt(/** @type {Api.Order} */ order) {
-  return isBilled(order) || (awaitsPaymentOnDelivery(order) && order.delivery === "shipped");
 }

@@ -7,6 +7,7 @@ import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { buttonPair, loadData, saveData } from "./data_files.js";
+import { debtWarning } from "./debt_warning.js";
 import { nameOpenOrders } from "./erasure_refusal.js";
 import { copiesNotice } from "./order_copies.js";
 import { isGuest, orderName } from "./order_labels.js";
@@ -45,7 +46,7 @@ export function orderDataButtons(order, account, onErased) {
         "typed payment reference are removed from this order, but not from the customer's other " +
         "orders. Its product reviews are erased too, within a minute. Invoices and withdrawals " +
         "keep the customer's details for as long as you must keep them.",
-      notice: relatedOrdersWarning(order),
+      notice: [debtWarning([order]), relatedOrdersWarning(order)],
       confirmLabel: "Erase data",
       danger: true,
       cancelLabel: "Keep data",
