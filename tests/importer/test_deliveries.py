@@ -92,6 +92,17 @@ def test_units_are_added(shop, text, columns) -> None:
     assert (report.added, report.changed, report.unchanged) == (0, 2, 0)
 
 
+def test_a_reused_batch_hides_no_new_line(shop) -> None:
+    def deliver(**quantities):
+        shop.ask("add_delivery", shop.operator, batch="daily", quantities=quantities)
+
+    deliver(tea=12)
+    deliver(tea=12)
+    with pytest.raises(ApiError, match="already added"):
+        deliver(tea=12, mug=3)
+    assert shop.stocks == {"tea": 17, "mug": 2}
+
+
 def test_a_preview_shows_the_sums_and_adds_nothing(shop) -> None:
     report = shop.try_import(DELIVERY, dry_run=True)
     assert [(i.stock_before, i.stock) for i in report.items] == [(5, 17), (2, 5)]

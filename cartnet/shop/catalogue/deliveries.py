@@ -141,7 +141,8 @@ def _add(
 ) -> CommandRejected | None:
     quantities = dict(sorted(command.quantities.items()))
     recent = _recent_rows(tables, now, quantities)
-    if any(row.batch == command.batch for row in recent):
+    has_new_lines = len(recent) < len(quantities)
+    if not has_new_lines and any(row.batch == command.batch for row in recent):
         return None
     times = max((row.times for row in recent), default=0)
     if times > command.add_again:
