@@ -121,7 +121,7 @@ def test_only_moving_some_variants_asks_about_their_sale(browsers, shop):
 
 def test_a_new_variant_joins_its_renamed_product(browsers, shop):
     ids = add_shirts(shop, price=1000, handle="shirt")
-    put_sale(shop, "Shirts", "20", groups=["Shirt"])
+    put_sale(shop, "Tops", "30", groups=["Shirt"])
     page = open_page(browsers, shop, f"items/{ids[0]}")
     for number, size in enumerate("SML"):
         click(page, f"Details of {size}")
@@ -133,7 +133,7 @@ def test_a_new_variant_joins_its_renamed_product(browsers, shop):
 
     page.wait_for_url("**/shirt-xl", timeout=8000)
     ids = [*ids, "shirt-xl"]
-    for name, value in {"group": "Top", "price": 800, "title": None}.items():
+    for name, value in {"group": "Top", "price": 700, "title": None}.items():
         assert [stored(shop, item).get(name) for item in ids] == [value] * 4
     assert stored(shop, ids[0])["handle"] == "shirt"
 
