@@ -14,6 +14,7 @@ from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
 from tests.browser.german_shop import card, confirm, open_refund_dialog
 from tests.browser.keyboard import press
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import choose_files, dialog, stored
 from tests.browser.order_pages import click_action, fetch_order, order_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
@@ -659,7 +660,7 @@ def test_a_withdrawal_of_the_original_warns_before_its_exchange_ships(
         expect(page.get_by_text("is not matched to an order")).to_be_visible()
         page.keyboard.press("Escape")
         expect(page.get_by_role("dialog")).to_have_count(0)
-    page.get_by_role("link", name="Upload tracking numbers").click()
+    in_more_menu(page, "Upload tracking numbers").click()
     choose_files(page, {"labels.csv": f"Order,Tracking\n{free['number']},A1".encode()})
     page.get_by_label("Include orders with warnings").check()
     expect(page.get_by_text(warning)).to_be_visible()

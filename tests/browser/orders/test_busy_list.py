@@ -81,7 +81,7 @@ def test_three_orders_fit_on_a_phone_below_the_warnings(page):
 
     expect(page.locator("tr[data-order]").nth(2)).to_be_in_viewport(ratio=1)
     expect(page.get_by_role("button", name="Download addresses")).to_be_in_viewport()
-    expect(page.get_by_role("link", name="Upload tracking")).to_be_in_viewport()
+    expect(in_more_menu(page, "Upload tracking")).to_be_in_viewport()
 
 
 def test_current_tab_stays_in_view_on_a_phone(busy):

@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import ShopHelper, log_in, open_browsers
+from tests.browser.more_menu import in_more_menu
 from tests.browser.operator_page import choose_files, open_page, open_view
 from tests.browser.order_pages import download, fetch_order, order_row
 from tests.browser.settings_page import click, field, save
@@ -85,7 +86,7 @@ def test_forty_orders_in_ten_clicks(browsers, shop, smtp, tmp_path):
     labels = [f"{row['Order']},1Z{row['Order']}X" for row in rows]
     export = tmp_path / "labels.csv"
     export.write_text("\n".join(["Order ID,Tracking Number", *labels, "1,SECOND1"]))
-    page.get_by_role("link", name="Upload tracking numbers").click()
+    in_more_menu(page, "Upload tracking numbers").click()
     with page.expect_file_chooser() as chooser:
         click(page, "Choose a file")
     chooser.value.set_files(export)
@@ -118,7 +119,7 @@ def test_filter_selection_columns_and_links(browsers, shop):
     assert [row["Order"] for row in download_addresses(page)] == ["2"]
     check_accessibility(page)
 
-    page.get_by_role("link", name="Upload tracking numbers").click()
+    in_more_menu(page, "Upload tracking numbers").click()
     choose_files(page, {"labels.csv": b"Ref;Barcode\n1;AB/1\n2;9,4001E+21"})
     with page.expect_response("**/shipments.csv?*order_column*"):
         field(page, "Order column").select_option("A: Ref")
@@ -162,7 +163,7 @@ def test_warnings_of_a_withdrawal_and_a_second_label(browsers, shop):
     file = download(page.get_by_role("button", name="Download", exact=True))
     assert order["contact"]["email"] in file.read_text("utf-8-sig")
 
-    page.get_by_role("link", name="Upload tracking numbers").click()
+    in_more_menu(page, "Upload tracking numbers").click()
     choose_files(page, {"labels.csv": b"Order,Tracking\n1,A1\n1,A2"})
     expect(page.get_by_text("1 order with a warning skipped")).to_be_visible()
     page.get_by_label("Include orders with warnings").check()
@@ -228,7 +229,7 @@ def test_preview_shows_both_recipients(browsers, shop):
     for _ in range(3):
         buy(shop)
     page = open_page(browsers, shop, "orders")
-    page.get_by_role("link", name="Upload tracking numbers").click()
+    in_more_menu(page, "Upload tracking numbers").click()
     rows = "1,A1,Sam Rivera,11201\n2,B1,Sam Rivera,11215\n3,C1,<b>Zed</b>,85701"
     choose_files(page, {"labels.csv": f"Order,Tracking,Recipient,Zip\n{rows}".encode()})
     expected = [

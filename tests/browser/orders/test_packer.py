@@ -13,6 +13,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.more_menu import find_excess_buttons
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import fetch_order, order_row
 from tests.browser.shops import BERLIN, GERMANY, set_up
@@ -199,3 +200,11 @@ def test_she_is_offered_no_way_past_a_hold(shop, page):
     expect(page.get_by_text("Do not pack this order yet")).to_be_visible()
     expect(button(page, "Mark as")).to_have_count(0)
     check_page(page)
+
+
+def test_the_list_has_few_buttons(page, shop):
+    order = sell(shop, "Kim")
+    page.goto("/operator#orders")
+    expect(order_row(page, order)).to_be_visible()
+    expect(page.get_by_role("link", name="Upload tracking")).to_be_visible()
+    assert find_excess_buttons(page) == []

@@ -55,6 +55,7 @@ export class Orders {
     { class: "button", href: ordersUrl({ filter: "unpaid" }), hidden: true },
     "View the orders that await payment",
   );
+  #withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
   #searchTimer = 0;
   #shownMissingShards = "";
 
@@ -131,19 +132,20 @@ export class Orders {
       { class: "button", href: "#tracking" },
       h("span", {}, "Upload tracking", h("span", { class: "long-label" }, " numbers")),
     );
-    this.mainButton = h("a", { class: "button primary", href: "#new-order" }, "New order");
     this.pickButton = printButton("Print ", "pick list", () => this.#printPickList());
-    this.withdrawalsLink = h("a", { class: "button", href: "#withdrawals" }, "Withdrawals");
-    const exportButton = button("Export …", () => exportOrders(this.shop, this.filter));
-    const consentButton = button("Remove consent …", removeConsentByAddress);
-    const shipping = h("div", { class: "row-s shipping-actions" }, download, upload);
-    const menu = new MoreMenu([this.withdrawalsLink, exportButton, consentButton]).element;
-    this.actions = h("div", { class: "row-s order-list-actions" }, this.mainButton, menu);
+    const shipping = h("div", { class: "row-s shipping-actions" }, download);
+    this.actions = h("div", { class: "row-s order-list-actions" }, shipping);
     if (this.account.isPacker) {
-      setChildren(this.actions, shipping);
+      this.mainButton = this.pickButton;
+      shipping.append(upload);
       return;
     }
-    // On a phone, these buttons go below the menu. CSS `order` would not change the tab order.
+    this.mainButton = h("a", { class: "button primary", href: "#new-order" }, "New order");
+    const exportButton = button("Export …", () => exportOrders(this.shop, this.filter));
+    const consentButton = button("Remove consent …", removeConsentByAddress);
+    const menu = new MoreMenu([upload, this.#withdrawalsLink, exportButton, consentButton]).element;
+    this.actions.append(this.mainButton, menu);
+    // On a phone, the download goes below the menu. CSS `order` would not change the tab order.
     const placeShipping = () => (PHONE.matches ? menu.after(shipping) : menu.before(shipping));
     PHONE.addEventListener("change", placeShipping);
     placeShipping();
@@ -161,7 +163,7 @@ export class Orders {
 
   #drawSettings() {
     const { withdrawal, shipping_methods: methods = [] } = this.shop.info ?? {};
-    setAttribute(this.withdrawalsLink, "hidden", !withdrawal);
+    setAttribute(this.#withdrawalsLink, "hidden", !withdrawal);
     const choices = methods.map(({ id, name }) => [id, name]);
     this.methods.setChoices([["", "All shipping"], ...choices]);
     this.methods.showValue(this.method);
