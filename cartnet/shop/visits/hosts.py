@@ -2,7 +2,8 @@
 
 In the tables, ``*.example.com`` stands for that domain and all its subdomains, and
 ``example.*`` for its national domains, such as ``example.de`` and ``example.co.uk``.
-Android's apps send their package, such as ``com.pinterest``, in place of a host.
+Android's apps send their package, such as ``com.pinterest``, in place of a host. A word
+without a dot, such as ``ig``, is a site's common name in the tag ``utm_source``.
 """
 
 from __future__ import annotations
@@ -30,8 +31,8 @@ _SEARCH_ENGINES: Final = {
 _OTHER_SITES: Final = {
     # Social networks and messengers.
     "bluesky": "*.bsky.app",
-    "facebook": "*.facebook.com fb.me *.messenger.com com.facebook.katana",
-    "instagram": "*.instagram.com com.instagram.android",
+    "facebook": "*.facebook.com fb.me *.messenger.com com.facebook.katana fb",
+    "instagram": "*.instagram.com com.instagram.android ig",
     "linkedin": "*.linkedin.com lnkd.in com.linkedin.android",
     "pinterest": "*.pinterest.* pin.it com.pinterest",
     "reddit": "*.reddit.com com.reddit.frontpage",
@@ -41,12 +42,12 @@ _OTHER_SITES: Final = {
     "tiktok": "*.tiktok.com",
     "vk": "*.vk.com *.vk.ru",
     "whatsapp": "*.whatsapp.com com.whatsapp",
-    "x": "*.x.com *.twitter.com t.co com.twitter.android",
+    "x": "*.x.com *.twitter.com t.co com.twitter.android twitter",
     "youtube": "*.youtube.com youtu.be com.google.android.youtube",
     # Assistants.
-    "chatgpt": "chatgpt.com chat.openai.com",
+    "chatgpt": "chatgpt.com chat.openai.com openai",
     "claude": "claude.ai",
-    "copilot": "copilot.microsoft.com",
+    "copilot": "copilot.microsoft.com copilot.com",
     "gemini": "gemini.google.com",
     "perplexity": "*.perplexity.ai",
     # Webmail.

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import re
-from typing import Final
+from typing import TYPE_CHECKING, Final
 from urllib.parse import parse_qsl, urlsplit
 
 import msgspec
 
 from cartnet.shop.visits import hosts
+
+if TYPE_CHECKING:
+    from collections.abc import Container
 
 SOURCE_CHARACTERS_MAX: Final = 64
 """The name, medium and campaign of a visit's source are each cut to this length."""
@@ -31,10 +34,13 @@ OTHER: Final = Source("other")
 _GOOGLE_ADVERT: Final = Source("google", "cpc")
 _BING_ADVERT: Final = Source("bing", "cpc")
 _ADVERTS: Final = {
+    # Search Ads 360 adds Google's click id to Bing's adverts too, so Bing comes first.
+    "msclkid": _BING_ADVERT,
     "gclid": _GOOGLE_ADVERT,
     "gbraid": _GOOGLE_ADVERT,
     "wbraid": _GOOGLE_ADVERT,
-    "msclkid": _BING_ADVERT,
+    "gad_source": _GOOGLE_ADVERT,
+    "gad_campaignid": _GOOGLE_ADVERT,
 }
 
 BUILT_IN: Final = frozenset(
@@ -43,7 +49,7 @@ BUILT_IN: Final = frozenset(
 """The sources that no visitor can invent, and that therefore need no limit."""
 
 CLICK_IDS: Final = (*_ADVERTS, "fbclid")
-"""The query parameters that identify one click. Only their presence matters."""
+"""The query parameters that sites add to clicked links. Only their names matter."""
 
 SOURCE_PARAMETERS: Final = ("utm_source", "utm_medium", "utm_campaign", *CLICK_IDS)
 """The query parameters that `source_of` reads."""
@@ -55,17 +61,27 @@ _DECODER: Final = msgspec.json.Decoder(Source)
 def source_of(referrer: str, query: str) -> Source:
     """Return the source of an arrival. Any text is accepted.
 
+    The link's UTM tags come first. A click id or the referrer supplies what they omit.
+
     :param referrer: the address of the page that linked to the shop, or "".
     :param query: the query string of the shop's page, without the ``?``.
     """
     # Reversed, so that the first of a repeated parameter wins, as in a browser.
     parameters = dict(reversed(parse_qsl(query, keep_blank_values=True)))
-    if name := _clean(parameters.get("utm_source", "")):
-        return Source(
-            name,
-            _clean(parameters.get("utm_medium", "")),
-            _clean(parameters.get("utm_campaign", "")),
-        )
+    implied = _infer_source(referrer, parameters)
+    # Some sites tag their links with their own host, as ChatGPT does.
+    name = _clean(hosts.site_name(_clean(parameters.get("utm_source", "")) or ""))
+    if name is None and implied == DIRECT:
+        return DIRECT
+    return Source(
+        name or implied.name,
+        _clean(parameters.get("utm_medium", "")) or implied.medium,
+        _clean(parameters.get("utm_campaign", "")),
+    )
+
+
+def _infer_source(referrer: str, parameters: Container[str]) -> Source:
+    """Return the source that an arrival would have without its UTM tags."""
     for click_id, advert in _ADVERTS.items():
         if click_id in parameters:
             return advert

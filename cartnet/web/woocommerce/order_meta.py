@@ -10,7 +10,7 @@ import msgspec
 
 from cartnet.shop.orders.holds.kinds import holds_of
 from cartnet.shop.orders.results import DELETED_META
-from cartnet.shop.visits.hosts import SEARCH_ENGINES
+from cartnet.shop.visits.hosts import SEARCH_ENGINES, SITE_NAMES
 from cartnet.shop.visits.sources import DIRECT
 from cartnet.web.woocommerce.amounts import LAST_POSITION, part_id
 from cartnet.web.woocommerce.wire import invalid
@@ -75,16 +75,18 @@ def meta_data(order: Order) -> list[dict[str, Any]]:
 def _source_values(order: Order) -> dict[str, str | None]:
     if (source := order.source) is None:
         return {}
-    values = _source_type(source), source.name, source.medium, source.campaign
-    return dict(zip(_SOURCE_KEYS, values, strict=True))
+    return dict(zip(_SOURCE_KEYS, (*_attribute(source), source.campaign), strict=True))
 
 
-def _source_type(source: Source) -> str:
+def _attribute(source: Source) -> tuple[str, str, str | None]:
+    """Return a source's type, name and medium in WooCommerce's words."""
     if source == DIRECT:
-        return "typein"
-    if source.medium or source.campaign:
-        return "utm"
-    return "organic" if source.name in SEARCH_ENGINES else "referral"
+        return "typein", "(direct)", None
+    is_site = source.name in SITE_NAMES or "." in source.name
+    if source.medium or source.campaign or not is_site:
+        return "utm", source.name, source.medium
+    kind = "organic" if source.name in SEARCH_ENGINES else "referral"
+    return kind, source.name, kind
 
 
 def _test_mark(order: Order) -> str | None:

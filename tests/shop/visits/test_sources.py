@@ -27,11 +27,19 @@ BLOG = "https://blog.example/post"
     [
         (BLOG, "gclid=1&utm_source=a&utm_medium=b&utm_campaign=c", ("a", "b", "c")),
         (BLOG, "utm_source=a&utm_source=b", ("a",)),
-        (BLOG, "gclid=1&utm_campaign=c", ("google", "cpc")),
+        (BLOG, "gclid=1&utm_campaign=c", ("google", "cpc", "c")),
+        (BLOG, "gclid=1&utm_medium=video", ("google", "video")),
+        (BLOG, "gclid=1&utm_source=google", ("google", "cpc")),
+        (BLOG, "msclkid=1&utm_source=a&utm_campaign=c", ("a", "cpc", "c")),
+        (BLOG, "gclid=1&msclkid=1", ("bing", "cpc")),
+        (BLOG, "gad_source=1", ("google", "cpc")),
+        (BLOG, "gad_campaignid=1", ("google", "cpc")),
+        ("https://www.google.com/", "utm_medium=cpc", ("google", "cpc")),
         (BLOG, "gbraid=", ("google", "cpc")),
         (BLOG, "wbraid", ("google", "cpc")),
         (BLOG, "msclkid=1", ("bing", "cpc")),
-        (BLOG, "fbclid=1&utm_source=&utm_medium=b", ("blog.example",)),
+        (BLOG, "fbclid=1&utm_source=&utm_medium=b", ("blog.example", "b")),
+        ("", "utm_medium=b&utm_campaign=c", ("direct",)),
         ("", "fbclid=1", ("facebook",)),
         ("", "q=gclid", ("direct",)),
     ],
@@ -57,6 +65,22 @@ def test_the_first_matching_rule_wins(referrer, query, source):
 def test_a_well_known_sites_hosts_have_one_built_in_name(referrer, name):
     assert source_of(referrer, "") == Source(name)
     assert Source(name) in BUILT_IN
+
+
+@pytest.mark.parametrize(
+    ("tag", "host"),
+    [
+        ("chatgpt.com", "chatgpt.com"),
+        ("openai", "chatgpt.com"),
+        ("copilot.com", "copilot.microsoft.com"),
+        ("Perplexity.ai", "www.perplexity.ai"),
+        ("ig", "l.instagram.com"),
+        ("twitter", "t.co"),
+        ("www.blog.example", "blog.example"),
+    ],
+)
+def test_a_site_is_one_source_with_and_without_its_tag(tag, host):
+    assert source_of("", f"utm_source={tag}") == source_of(f"https://{host}/", "")
 
 
 @pytest.mark.parametrize(
@@ -96,6 +120,8 @@ QUERIES = st.lists(
 @given(REFERRERS, QUERIES)
 @example("https://℀/", "utm_source=\ud800")
 @example("", f"utm_source={'İ' * 64}")
+@example("", "utm_source=www.")
+@example("", "utm_source=www. x")
 def test_any_text_gives_a_source_that_can_be_stored(referrer, query):
     source = source_of(referrer, query)
 

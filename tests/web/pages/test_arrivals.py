@@ -125,6 +125,7 @@ class CountingTests(ArrivalTestCase):
         expected = {
             "/?x=1&utm_source=News&utm_campaign=%C3%A4": Source("news", None, "ä"),
             "/?gad_source=1&gclid=abc": Source("google", "cpc"),
+            "/?gad_source=1&utm_campaign=tea": Source("google", "cpc", "tea"),
             "/?gclids=1&xgclid=1&q=returned&returned_by=1": Source("google"),
         }
         for url, source in expected.items():

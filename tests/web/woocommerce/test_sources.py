@@ -40,13 +40,24 @@ class SourceTests(OrdersTestCase):
 
     def test_types(self):
         cases = (
-            ("", "typein", "direct"),
-            ("https://www.google.de", "organic", "google"),
-            ("https://blog.example", "referral", "blog.example"),
+            ({}, "typein (direct)"),
+            ({"referrer": "https://www.google.de"}, "organic google organic"),
+            ({"referrer": "https://blog.example"}, "referral blog.example referral"),
         )
-        for number, (referrer, kind, name) in enumerate(cases, 5):
-            self.buy("mug", arrival={"referrer": referrer})
-            expected = {"source_type": kind, "utm_source": name}
+        self.check_arrivals(cases)
+
+    def test_tagged_link_is_no_referral(self):
+        cases = (
+            ({"query": "gad_source="}, "utm google cpc"),
+            ({"query": "utm_source=flyer"}, "utm flyer"),
+        )
+        self.check_arrivals(cases)
+
+    def check_arrivals(self, cases):
+        keys = "source_type", "utm_source", "utm_medium"
+        for number, (arrival, values) in enumerate(cases, 5):
+            self.buy("mug", arrival=arrival)
+            expected = dict(zip(keys, values.split(), strict=False))
             self.assertEqual(self.source(number), expected)
 
     def test_ids_are_unique_and_stay(self):
