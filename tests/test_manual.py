@@ -16,6 +16,7 @@ from twisted.internet.defer import Deferred
 from cartnet.base.resources import resource
 from cartnet.web.manual.contents import FOLDERS, load_pages
 from cartnet.web.manual.markdown import MANUAL_PATH, render, url_of
+from cartnet.web.manual.spelling import Speller
 from cartnet.web.manual.vocabulary import SearchWords, Vocabulary
 from tests.repository import TOP
 from tests.web.http_harness import ConsoleHarness, asset_folder
@@ -207,6 +208,30 @@ def test_excerpt_marks_the_matching_words(get):
 def test_other_wordings_give_the_same_terms(typed, written):
     terms = Vocabulary(SearchWords.load(DOCS)).terms
     assert terms(typed) == terms(written) != []
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("refnud", "refund"),
+        ("stok", "stock"),
+        ("stoc", "stock"),
+        ("sttock", "stock"),
+        ("refumd", "refund"),
+        ("refujnd", "refund"),
+        ("rracking", "tracking"),
+        ("notifcatons", "notifications"),
+        ("shpping", "shipping"),
+        ("packingslip", "packing slip"),
+        ("cake", "cake"),
+        ("candle", "candle"),
+    ],
+)
+def test_typing_errors(typed, meant):
+    speller = Speller()
+    speller.learn(["Refund stock, shopping and shipping", "Shipping notifications"])
+    speller.learn(["Make a packing slip, and handle tracking"])
+    assert speller.correct(typed) == meant
 
 
 def test_unrelated_words_keep_different_terms():

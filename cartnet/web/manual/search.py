@@ -10,11 +10,11 @@ from __future__ import annotations
 
 import math
 from collections import Counter, defaultdict
-from difflib import get_close_matches
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from cartnet.web.manual.markdown import MANUAL_PATH
+from cartnet.web.manual.spelling import Speller
 from cartnet.web.manual.vocabulary import WORD, Vocabulary
 
 if TYPE_CHECKING:
@@ -27,12 +27,6 @@ if TYPE_CHECKING:
 _HITS_MAX: Final = 20
 _EXCERPT_WORDS: Final = 32
 _EXCERPT_WORDS_BEFORE: Final = 8
-
-_TYPO_SIMILARITY: Final = 0.85
-"""How similar a word of the manual must be to replace an unknown one, from 0 to 1."""
-
-_TYPO_LETTERS_MIN: Final = 6
-"""A shorter unknown word is more often another word than a typo, as "socks" is."""
 
 # The text gives a term a weight below 1. These weights are added if the term is in the
 # page's title, beside its neighbour in the search, in a label (a heading or a search
@@ -80,7 +74,8 @@ class ManualIndex:
         self._entries: list[_Entry] = []
         self._counts: dict[str, dict[int, int]] = defaultdict(dict)
         """For each term, the numbers of its entries, and its count in their texts."""
-        self._known_words = set(WORD.findall(" ".join(words.synonyms)))
+        self._speller = Speller()
+        self._speller.learn(words.synonyms)
         for page in pages:
             by_anchor = words.pages.get(page.url.removeprefix(MANUAL_PATH), {})
             for section in page.rendered.sections:
@@ -93,7 +88,7 @@ class ManualIndex:
     def _add(self, page: ManualPage, section: Section, search_words: str) -> None:
         text = self._terms(" ".join(section.texts))
         names = [section.heading, *search_words.split(",")]
-        self._known_words.update(WORD.findall(" ".join(names + section.texts).lower()))
+        self._speller.learn(names + section.texts)
         labels = [frozenset(terms) for terms in map(self._terms, names) if terms]
         counts = Counter(text)
         for term in set(text).union(*labels):
@@ -129,11 +124,7 @@ class ManualIndex:
     def _correct(self, word: str) -> str:
         """Replace a word that seems mistyped with the manual's closest one."""
         is_known = all(term in self._counts for term in self._terms(word))
-        if is_known or len(word) < _TYPO_LETTERS_MIN:
-            return word
-        candidates = [known for known in self._known_words if known[0] == word[0]]
-        closest = get_close_matches(word, candidates, n=1, cutoff=_TYPO_SIMILARITY)
-        return closest[0] if closest else word
+        return word if is_known else self._speller.correct(word)
 
     def _rarity(self, term: str) -> float:
         return math.log(1 + len(self._entries) / len(self._counts[term]))
