@@ -129,6 +129,9 @@ DEFAULT_WITHDRAWAL_HOLDS: Final = Capability(V15)
 ACCOUNTS_ORDERS: Final = Capability(V15)
 """An account has an alias for other shards, and its open orders follow its address."""
 
+DELIVERY_CHECKS: Final = Capability(V15)
+"""A checkout fails if the delivery details differ from those that the customer saw."""
+
 STEPS_TABLE: Final = Capability(V15)
 """A shard has the table of the steps that orders have yet to take."""
 

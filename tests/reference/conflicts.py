@@ -85,6 +85,13 @@ CAUSES: Final = (
         "not_yet_available",
     ),
     Cause(
+        "checkout",
+        "shop.pricing.declines:_ERRORS",
+        "The delivery details differ from `expected_delivery`. Show a new quote, and"
+        " try again with a new key",
+        "delivery_changed",
+    ),
+    Cause(
         "checkout create_order",
         "shop.checkout.rejections:already_finished",
         "The checkout was interrupted, and has been undone. Try again with a new key",

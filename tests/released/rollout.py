@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from threading import Event
 from typing import Any
 
+from cartnet.base.errors import ApiError
 from tests.postgres.copied_orders import events
 from tests.released import LATEST, source
 from tests.released.files import without_new_fields
@@ -104,7 +105,7 @@ class Rollout:
             cart = guest.call("add_to_cart", {"item": "A", "quantity": 1})
             contact = {"email": "guest@example.org"}
             terms = {"version": cart["version"], "contact": contact}
-            order = guest.call("checkout", terms)
+            order = _check_out(guest, terms)
             assert (order["status"], order["total"]) == ("unpaid", 690)
             named = {"order": order["id"]}
             payment = {"amount": 690, "reference": order["id"]}
@@ -123,3 +124,14 @@ class Rollout:
             assert staff.call("get_item", {"item": "A"})["stock"] == STOCK - len(sold)
             eventually(lambda: len(events(staff)) >= 3 * len(sold), "a whole feed")
             assert sorted(order for _, order in events(staff)) == sorted(3 * list(sold))
+
+
+def _check_out(guest: RetryingClient, terms: dict[str, Any]) -> dict[str, Any]:
+    """Check out as the storefront does, which omits what an older balancer refuses."""
+    if digest := guest.call("quote").get("delivery_digest"):
+        try:
+            return guest.call("checkout", {**terms, "expected_delivery": digest})
+        except ApiError as error:
+            if '"expected_delivery"' not in error.message:
+                raise
+    return guest.call("checkout", terms)

@@ -46,6 +46,7 @@ from cartnet.shop.checkout import calls as checkout_calls
 from cartnet.shop.checkout import closing
 from cartnet.shop.checkout import machine as checkout_machine
 from cartnet.shop.checkout.allocation_handlers import AllocationHandlers
+from cartnet.shop.checkout.closing_handlers import ClosingHandlers
 from cartnet.shop.checkout.closing_routes import ClosingRoutes
 from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.checkout.routes import CheckoutRoutes
@@ -415,6 +416,7 @@ FEATURES: Final = (
         "settings",
         checkout_calls.CLOSING_CALLS,
         inventory=closing.INVENTORY,
+        in_inventory=lambda i: ClosingHandlers(i.dispatcher),
         in_router=lambda r: ClosingRoutes(r.routes, r.settings, r.environment),
     ),
     Feature("orders", (), shard=steps_machine.SHARD),

@@ -24,6 +24,7 @@ Read in this order::
     recipient.py      builds and checks the recipient of an order
     handlers.py       handles a checkout in a shard
     allocation_handlers.py  handles the saga's calls in the inventory
+    closing_handlers.py  checks a trial link in the inventory
     routes.py         forwards a checkout from a balancer
     closing_routes.py  creates trial links, and guards an order's move to the cart
     failures.py       notices when a step of a purchase keeps failing

@@ -41,8 +41,12 @@ class AllocationHandlers:
     ) -> object:
         args, deadline = context.args, context.deadline
         while True:
-            (command,) = await self._build_commands(
-                [args], [args.postcode], [args.email], [args.text_hashes], deadline
+            (command,) = await self._add_lookups(
+                [self._build_command(args, args.postcode, args.expected_delivery)],
+                [args.postcode],
+                [args.email],
+                [args.text_hashes],
+                deadline,
             )
             try:
                 return await self._dispatcher.propose(command, deadline)
@@ -55,8 +59,10 @@ class AllocationHandlers:
         self, context: RequestContext[calls.AllocateBatchArgs]
     ) -> BatchDecided:
         args, deadline = context.args, context.deadline
-        takes = await self._build_commands(
-            args.takes, args.postcodes, args.emails, args.text_hashes, deadline
+        orders = zip_longest(args.takes, args.postcodes, args.expected_deliveries)
+        commands = [self._build_command(*each) for each in orders]
+        takes = await self._add_lookups(
+            commands, args.postcodes, args.emails, args.text_hashes, deadline
         )
         result = await self._dispatcher.propose(AllocateBatch(tuple(takes)), deadline)
         decided = cast("BatchDecided", result)
@@ -65,18 +71,15 @@ class AllocationHandlers:
             self._has_tax_table = True
         return decided
 
-    async def _build_commands(
+    async def _add_lookups(
         self,
-        takes: Sequence[calls.AllocateStockArgs],
+        commands: list[AllocateStock],
         postcodes: Sequence[str | None],
         emails: Sequence[str | None],
         text_hashes: Sequence[Sequence[str] | None],
         deadline: float,
     ) -> list[AllocateStock]:
-        """Build allocations, with the lookups for their addresses and texts."""
-        commands = [
-            self._build_command(*each) for each in zip_longest(takes, postcodes)
-        ]
+        """Complete allocations with the lookups for their addresses and texts."""
         has_code = any(each.choice and each.choice.discount_code for each in commands)
         if not (self._has_tax_table or has_code or any(text_hashes)):
             return commands
@@ -94,11 +97,13 @@ class AllocationHandlers:
         return commands
 
     def _build_command(
-        self, args: calls.AllocateStockArgs, postcode: str | None
+        self, args: calls.AllocateStockArgs, postcode: str | None, delivery: str | None
     ) -> AllocateStock:
         vat_place, version = None, self._dispatcher.store.version
         if args.choice is not None and versions.HOME_VAT_RATES.is_available(version):
             vat_place = vat_area.locate(args.choice.country, postcode)
+        if not versions.DELIVERY_CHECKS.is_available(version):
+            delivery = None
         return AllocateStock(
             group_id=args.group_id,
             index=args.index,
@@ -112,6 +117,7 @@ class AllocationHandlers:
             itemised=args.itemised,
             choice=args.choice,
             vat_place=vat_place,
+            expected_delivery=delivery,
         )
 
     async def _restock(self, context: RequestContext[calls.RestockArgs]) -> object:

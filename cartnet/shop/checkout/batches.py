@@ -29,6 +29,7 @@ _BATCHED_ARGUMENTS: Final = {
     "postcode": "postcodes",
     "email": "emails",
     "text_hashes": "text_hashes",
+    "expected_delivery": "expected_deliveries",
 }
 """The arguments of ``take`` that ``take_batch`` lists apart, and their names there."""
 

@@ -96,12 +96,18 @@ ArrivalObject = Annotated[
 ]
 
 
+_DeliveryDigest = Annotated[SingleLine | None, Omittable(versions.V15)]
+
+
 class CheckoutArgs(QuoteArgs, frozen=True):
     """The arguments of ``checkout``.
 
     :ivar expected_total: The total that the customer saw. If the total has changed, the
         call fails with ``price_changed``. Only the amount is compared, not the
         currency.
+    :ivar expected_delivery: The ``delivery_digest`` of the quote that the customer saw.
+        If those details have changed, the call fails with ``conflict`` and the reason
+        ``delivery_changed``. A retry may change or omit it; the first one counts.
     :ivar version: The version of the cart that the customer saw. If the cart has
         changed, the call fails with ``cart_changed``.
     :ivar contact: The details that the shop asks for. If a discount code needs
@@ -132,6 +138,7 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     client: Trusted[Total] | None = None
     marketing_consent: Note | None = None
     arrival: ArrivalObject | None = None
+    expected_delivery: _DeliveryDigest = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
@@ -185,6 +192,7 @@ class AllocateStockArgs(Arguments, frozen=True):
     postcode: Postcode | None = None
     email: _StoredEmail | None = None
     text_hashes: Annotated[tuple[str, ...], Omittable(versions.V15)] = ()
+    expected_delivery: _DeliveryDigest = None
 
     def __post_init__(self) -> None:
         _check_lines(self.lines)
@@ -199,7 +207,7 @@ def _count_line_keys(args: AllocateStockArgs) -> int:
 
 
 class AllocateBatchArgs(Arguments, frozen=True):
-    """Several allocations, and the postcode, email address and text hashes of each."""
+    """Several allocations, and in separate lists some arguments of each."""
 
     takes: tuple[AllocateStockArgs, ...]
     postcodes: tuple[Postcode | None, ...] = ()
@@ -207,13 +215,16 @@ class AllocateBatchArgs(Arguments, frozen=True):
     text_hashes: Annotated[
         tuple[tuple[str, ...] | None, ...], Omittable(versions.V15)
     ] = ()
+    expected_deliveries: Annotated[
+        tuple[SingleLine | None, ...], Omittable(versions.V15)
+    ] = ()
 
     def __post_init__(self) -> None:
         if not 1 <= len(self.takes) <= BATCH_ORDERS_MAX:
             raise ValueError(f"takes must have 1 to {BATCH_ORDERS_MAX} entries")
         if sum([len(take.lines) for take in self.takes]) > BATCH_LINES_MAX:
             raise ValueError(f"takes must have at most {BATCH_LINES_MAX} lines in all")
-        for name in ("postcodes", "emails", "text_hashes"):
+        for name in ("postcodes", "emails", "text_hashes", "expected_deliveries"):
             if len(getattr(self, name)) not in (0, len(self.takes)):
                 raise ValueError(f"{name} must have one entry for each of takes")
 
@@ -317,4 +328,35 @@ CREATE_TRIAL_LINK: Final = Call(
     command=CreateTrialLink,
 )
 
-CLOSING_CALLS: Final = (CREATE_TRIAL_LINK,)
+
+class CheckTrialLinkArgs(Arguments, frozen=True):
+    """The arguments of ``check_trial_link``.
+
+    :ivar trial: The secret from ``create_trial_link``.
+    """
+
+    trial: _AnyText
+
+
+class TrialLinkStatus(msgspec.Struct, frozen=True):
+    """The validity of a trial link.
+
+    :ivar seconds_left: The time until it expires. It is 0 if the link is unknown, used
+        up, replaced or expired.
+    """
+
+    seconds_left: int
+
+
+CHECK_TRIAL_LINK: Final = Call(
+    "check_trial_link",
+    CheckTrialLinkArgs,
+    "anyone",
+    "Find out whether a trial link still allows an order. This does not use it up",
+    TrialLinkStatus,
+    http="POST /trial-link/check",
+    is_read=True,
+    group="inventory",
+)
+
+CLOSING_CALLS: Final = (CREATE_TRIAL_LINK, CHECK_TRIAL_LINK)

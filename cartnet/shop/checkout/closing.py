@@ -55,19 +55,24 @@ def may_pass(tables: Tables, now: int, choice: Choice) -> bool:
 
 def has_valid_link(tables: Tables, now: int, choice: Choice) -> bool:
     """Return whether an order brings the secret of an unexpired trial link."""
-    link = _find_link(tables, choice)
-    return link is not None and now < link.expires_at
+    return seconds_left(tables, now, choice.trial) > 0
+
+
+def seconds_left(tables: Tables, now: int, digest: str | None) -> int:
+    """Return the time for which the link with a digest stays valid, or 0."""
+    link = _find_link(tables, digest)
+    return 0 if link is None else max(0, link.expires_at - now)
 
 
 def use_link(tables: Tables, choice: Choice) -> None:
     """Use up the trial link with which an order was placed, if there is one."""
-    if (link := _find_link(tables, choice)) is not None:
+    if (link := _find_link(tables, choice.trial)) is not None:
         tables.remove(link)
 
 
-def _find_link(tables: Tables, choice: Choice) -> TrialLinkRow | None:
-    link = None if choice.trial is None else tables.get(TrialLinkRow, 1)
-    return link if link is not None and link.digest == choice.trial else None
+def _find_link(tables: Tables, digest: str | None) -> TrialLinkRow | None:
+    link = None if digest is None else tables.get(TrialLinkRow, 1)
+    return link if link is not None and link.digest == digest else None
 
 
 def _create_link(

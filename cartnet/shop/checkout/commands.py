@@ -42,6 +42,8 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     :ivar client: A hash of the client address, for the limit on mails.
     :ivar source: The ``Source`` from which the customer came, as JSON. It is not stored
         with the idempotency key, because a retry may follow another arrival.
+    :ivar expected_delivery: The digest of the delivery details that the customer saw.
+        It is not stored with the key either, because older processes drop it.
     """
 
     call = "checkout"
@@ -60,6 +62,7 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     unpaid_max: int | None = None
     client: Annotated[int | None, Since(versions.V9)] = None
     source: Annotated[str | None, Since(versions.V14)] = None
+    expected_delivery: Annotated[str | None, Since(versions.V15)] = None
 
     @override
     def key_arguments(self) -> list[Any]:
@@ -220,6 +223,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar vat_place: Whether the address is in the EU's VAT area. Without it, a place
         that has no tax rates is not taxed, and an item's own rate overrides a 0.
     :ivar choice_checks: By item, for the lines that have texts and offer choices.
+    :ivar expected_delivery: The digest of the delivery details that the customer saw.
     """
 
     # On PostgreSQL, this runs inside another command, which holds the locks.
@@ -240,6 +244,7 @@ class AllocateStock(Command, frozen=True, tag="take"):
     code_use: Annotated[CodeUse | None, Since(versions.V10)] = None
     vat_place: Annotated[VatPlace | None, Since(versions.V15)] = None
     choice_checks: Annotated[dict[str, ChoiceCheck] | None, Since(versions.V15)] = None
+    expected_delivery: Annotated[str | None, Since(versions.V15)] = None
 
 
 class AllocateBatch(Command, frozen=True, tag="take_batch"):

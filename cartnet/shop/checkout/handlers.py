@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.errors import LeadershipLostError
@@ -91,6 +92,7 @@ class CheckoutHandlers:
         now = self._dispatcher.environment.clock.seconds()
         await self._settings.get((now + context.deadline) / 2)
         args, settings = context.args, self._settings.current
+        can_check = versions.DELIVERY_CHECKS.is_available(self._store.version)
         command = BeginCheckout(
             session=self._dispatcher.session_hash(context),
             key=context.request.key,
@@ -102,6 +104,7 @@ class CheckoutHandlers:
             unpaid_max=settings.unpaid_pieces if settings.has_unpaid_orders else None,
             client=_identify_client(context),
             source=_read_source(args) if settings.statistics == "all" else None,
+            expected_delivery=args.expected_delivery if can_check else None,
         )
         command = with_recipient(command, args)
         currency = await self._currency.get(context.deadline)

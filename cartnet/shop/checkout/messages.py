@@ -45,6 +45,7 @@ def allocate_command(
         tax=terms.tax,
         itemised=begun.itemised,
         choice=begun.choice,
+        expected_delivery=begun.expected_delivery,
     )
 
 

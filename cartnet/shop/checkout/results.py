@@ -32,6 +32,7 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
     postcode: str | None = None
     email: str | None = None
     text_hashes: tuple[str, ...] = ()
+    expected_delivery: str | None = None
 
 
 class RestockBegun(msgspec.Struct, frozen=True):

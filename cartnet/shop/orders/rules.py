@@ -251,6 +251,7 @@ def to_checkout_begun(order: OrderRow) -> CheckoutBegun:
         postcode=None if address is None else address.postcode,
         email=contact.email if choice and choice.discount_code else None,
         text_hashes=tuple(hashes),
+        expected_delivery=order.expected_delivery,
     )
 
 
@@ -299,6 +300,7 @@ def begin(
         choice=_encode_optional(command.choice),
         staff_entry=_encode_optional(entry),
         source=command.source,
+        expected_delivery=command.expected_delivery,
         lines=tuple(
             [
                 OrderLineRow(
@@ -376,6 +378,7 @@ def place(
         shipping=allocated.shipping,
         tax=allocated.tax,
         choice=None,
+        expected_delivery=None,
         breakdown=encode_breakdown(breakdown),
         invoice_at=invoice_at,
         status="unpaid" if payment_seconds else None,

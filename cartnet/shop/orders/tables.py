@@ -249,6 +249,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
         dashboard, or if the cancellation is older than format version 15.
     :ivar invoice_days: The payment term of an order on invoice; null for any other.
     :ivar due_at: The end of that term in Unix time, once it has started.
+    :ivar expected_delivery: While it is pending, the checkout's argument of this name.
     """
 
     log_index: int
@@ -297,6 +298,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     return_plan: Annotated[str | None, Since(versions.V15)] = None
     invoice_days: Annotated[int | None, Since(versions.V15)] = None
     due_at: Annotated[int | None, Since(versions.V15)] = None
+    expected_delivery: Annotated[str | None, Since(versions.V15)] = None
     lines: tuple[OrderLineRow, ...] = ()
 
     @property

@@ -7,6 +7,7 @@ Read in this order::
     quote.py              the one calculation behind carts, quotes and checkouts
     shipping.py           chooses and prices a shipping method
     delivery_times.py     puts delivery times into words
+    delivery_digest.py    lets a checkout notice that delivery details have changed
     shipping_rules.py     a method's weight limit, class rules and surcharges
     tax.py                finds the tax rates, and calculates the tax
     vat_area.py           the EU's VAT area, and the territories outside it

@@ -43,7 +43,7 @@ Reason = (
     | Annotated[TextProblem, Since(versions.V11)]
     | Annotated[Literal["shop_closed"], Since(versions.V13)]
     | Annotated[Literal["not_shippable"], Since(versions.V14)]
-    | Annotated[Literal["not_yet_available"], Since(versions.V15)]
+    | Annotated[Literal["not_yet_available", "delivery_changed"], Since(versions.V15)]
 )
 
 _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
@@ -148,6 +148,12 @@ _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
         None,
         "An item in the cart cannot be ordered yet. Remove it, or check out again once"
         " it is available.",
+    ),
+    "delivery_changed": (
+        "conflict",
+        None,
+        "The delivery details have changed since the quote, and nothing was ordered."
+        " Show the customer a new quote, and check out with a new idempotency key.",
     ),
     **{name: ("bad_request", "text", text) for name, text in PROBLEM_MESSAGES.items()},
 }

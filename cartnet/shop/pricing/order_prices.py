@@ -21,6 +21,7 @@ from cartnet.shop.discounts.selection import EVERYTHING
 from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing import pickup_rates, vat_area
 from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.pricing.delivery_digest import digest_delivery
 from cartnet.shop.pricing.quote import Prices, quote
 from cartnet.shop.pricing.results import Breakdown, Quote, QuotedLine
 from cartnet.shop.pricing.tax import (
@@ -237,7 +238,12 @@ def quote_cart(
         )
         for (item, quantity), paid in zip(lines, prices.lines, strict=True)
     ]
-    shipping = prices.shipping
+    shipping, total_without_code = prices.shipping, None
+    if choice.applied_code and shipping.cost:
+        no_code = replace(choice, discount_code=None)
+        plain = _price(tables, now, lines, settings, no_code, place, vat_place)
+        if isinstance(plain, Prices) and (plain.shipping.cost or 0) < shipping.cost:
+            total_without_code = plain.total
     return Quote(
         version=cart_version,
         lines=tuple(quoted),
@@ -260,6 +266,8 @@ def quote_cart(
             if any(line.discount for line in quoted)
             else ()
         ),
+        total_without_code=total_without_code,
+        delivery_digest=None if is_staff else digest_delivery(shipping.chosen, lines),
     )
 
 

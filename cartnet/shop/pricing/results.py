@@ -268,6 +268,11 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
         or of a territory with its own VAT rules, such as ``Canary Islands``.
     :ivar reduced_items: The items that the discount code leaves out only because they
         are already reduced.
+    :ivar total_without_code: The total without the discount code, if the code takes the
+        cart below the minimum for free shipping. It may be less than ``total``.
+    :ivar delivery_digest: Stands for the lines' pre-order dates, and for the chosen
+        shipping option's name, instructions and delivery time. Send it to ``checkout``
+        as ``expected_delivery``. Quotes for staff have none.
     """
 
     version: int
@@ -287,3 +292,5 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
     needs: str | None
     tax_place: str | None = None
     reduced_items: tuple[str, ...] = ()
+    total_without_code: int | None = None
+    delivery_digest: str | None = None

@@ -14,7 +14,6 @@ from tests.browser.browsers import (
 )
 from tests.browser.shops import (
     BERLIN,
-    EMAIL,
     GERMANY,
     change_settings,
     fill_address,
@@ -161,14 +160,55 @@ def test_trial_link(browsers, shop):
     expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
     expect(page.get_by_role("button", name="Change order")).to_be_hidden()
 
-    browsers.allow_error("409")
     page.goto(link)
+    expect_refused_link(page)
+
+
+def expect_refused_link(page):
+    expect(page.locator(".toast")).to_contain_text("This trial link is not valid.")
+    expect(page.locator("#cartnet-announcement")).to_contain_text(CLOSED)
+
+
+def open_trial_link(browsers, shop):
+    change_settings(shop, {"closed": True})
+    page = browsers.page(width=390)
+    page.goto(shop.operator.call("create_trial_link")["path"])
     expect(page.locator("#cartnet-announcement")).to_contain_text("one trial order")
-    line = {"item": "LAMP", "quantity": 1}
-    assert page.context.request.post("/api/v1/cart/items", data=line).ok
-    page.goto("/#/checkout")
-    fill_address(page, BERLIN)
-    page.get_by_label("Email address").fill(EMAIL)
+    return page
+
+
+def test_a_made_up_trial_link_says_so_at_once(browsers, shop):
+    change_settings(shop, {"closed": True})
+    page = browsers.page(width=390)
+    page.goto("/#/trial/0123")
+    expect_refused_link(page)
+    expect(page.locator("[data-item=LAMP] [type=submit]")).to_be_disabled()
+
+
+def test_a_replaced_trial_link_says_so_on_the_next_page(browsers, shop):
+    page = open_trial_link(browsers, shop)
+    shop.operator.call("create_trial_link")
+    page.locator("[data-item=LAMP] a").first.click()
+    expect_refused_link(page)
+
+
+def test_a_trial_link_that_is_replaced_during_the_checkout(browsers, shop):
+    browsers.allow_error("409")
+    page = open_trial_link(browsers, shop)
+    page.goto("/items/LAMP")
+    fill_address(open_guest_checkout(page, {"LAMP": 1}), BERLIN)
+    shop.operator.call("create_trial_link")
     page.locator("#confirm").click()
-    expect(page.locator(".toast")).to_contain_text("trial link is used up")
+    expect_refused_link(page)
     expect(page.get_by_text("You can order as soon as it opens.")).to_be_visible()
+
+
+def test_a_trial_link_works_where_it_cannot_be_checked(browsers, shop):
+    """A server of the previous release does not know the route."""
+    browsers.allow_error("404")
+    change_settings(shop, {"closed": True})
+    page = browsers.page()
+    error = {"error": {"code": "not_found", "message": "There is no such route."}}
+    page.route("**/trial-link/check", lambda r: r.fulfill(status=404, json=error))
+    page.goto(shop.operator.call("create_trial_link")["path"])
+    expect(page.locator("#cartnet-announcement")).to_contain_text("one trial order")

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import json
 from collections.abc import Callable
+from unittest.mock import ANY
 
 import pytest
 from playwright.sync_api import Error, Page, Route, WebSocketRoute, expect
@@ -63,7 +65,8 @@ def test_reload_resumes_the_same_order(browsers: Browsers, shop: ShopHelper) -> 
 
     assert len(sent) >= 3
     assert set(sent) == {sent[0]}
-    assert sent[0][1] == '{"expected_total":600,"version":1}'
+    terms = {"expected_total": 600, "expected_delivery": ANY, "version": 1}
+    assert json.loads(sent[0][1]) == terms
     with shop.customer(user) as customer:
         assert len(customer.orders()) == 1
     assert shop.stock(item) == 8
@@ -138,7 +141,8 @@ def test_price_change_during_review(browsers: Browsers, shop: ShopHelper) -> Non
     with page.expect_request(CHECKOUT) as sent:
         page.get_by_role("button", name="Place order for 3.00").click()
 
-    assert sent.value.post_data_json == {"expected_total": 300, "version": 1}
+    terms = {"expected_total": 300, "expected_delivery": ANY, "version": 1}
+    assert sent.value.post_data_json == terms
     expect(page.get_by_text("Thank you for your order")).to_be_visible()
 
 

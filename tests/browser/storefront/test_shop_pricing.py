@@ -6,6 +6,7 @@ import contextlib
 import re
 import time
 from collections.abc import Iterator
+from unittest.mock import ANY
 
 import pytest
 from playwright.sync_api import Browser, Error, Page, Route, expect
@@ -542,6 +543,7 @@ def test_late_quote_does_not_replace_a_newer_one(
         confirm.click()
     assert sent.value.post_data_json == {
         "expected_total": 8140,
+        "expected_delivery": ANY,
         "version": 1,
         "contact": {"email": EMAIL},
         "address": {**BERLIN, "country": "AT", "postcode": "1010"},

@@ -85,7 +85,7 @@ def manage_staff(call: Client, shop: Bookshop) -> None:
 def configure_shop(call: Client, shop: Bookshop) -> None:
     version = call("get_settings")["version"]
     call("change_settings", expected_version=version, headline="Books")
-    call("create_trial_link")
+    call("check_trial_link", trial=call("create_trial_link")["trial"])
     call("get_shop")
     call("get_shop_id")
     call("propose_settings", country="DE")

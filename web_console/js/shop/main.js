@@ -84,6 +84,7 @@ socket.addEventListener("state", () => {
 
 const positions = new Map(); // The scroll position and the focus by address.
 let current = null;
+let trialChecker = null;
 let navigation = 0; // Numbers the navigations, so that a slow page never replaces a later one.
 
 /** Show the view that the address names. `before` is the previous address, if there is one. */
@@ -117,12 +118,16 @@ async function show(isBack = false, before = null) {
   else focusView();
 }
 
-/** Keep the secret of a trial link, and continue on the home page without it. */
+/** Keep the secret of a trial link, continue on the home page without it, and have it checked. */
 function takeTrialLink() {
-  const [first, secret] = currentRoute().path;
-  if (first !== "trial") return;
-  settings.trial = secret;
-  replaceUrl("/");
+  const [first, secret = ""] = currentRoute().path;
+  if (first === "trial") {
+    writeStored("trial", { secret });
+    replaceUrl("/");
+  }
+  if (readStored("trial") === null) return;
+  trialChecker ??= import("./trial_link.js").then((module) => module.trialLinkChecker(shop));
+  trialChecker.then((check) => check());
 }
 
 /** Show a page from the server in place of the current view, without navigating. */
@@ -228,15 +233,6 @@ function drawNavigation() {
   drawHeader(name);
   showBanner(name);
 }
-
-// Forget a trial link once it has placed its order, or has been refused.
-checkout.subscribe(() => {
-  const isTrialOver =
-    checkout.state === "placed" || checkout.error?.details.reason === "shop_closed";
-  if (!isTrialOver || !settings.trial) return;
-  if (checkout.state !== "placed") toast(gettext("This trial link is used up or has expired."));
-  settings.trial = undefined;
-});
 
 checkout.subscribe(() => {
   if (checkout.state === "placed") writeStored("cart_open", false);

@@ -1,9 +1,8 @@
 // The shop's public settings, from the page and later from GET /shop.
 
-import { TRIAL_SECONDS } from "../../generated/constants.js";
 import { api } from "../lib/api.js";
 import { setAttribute } from "../lib/dom.js";
-import { onStorageChange, readStored, writeStored } from "../lib/storage.js";
+import { onStorageChange, readStored } from "../lib/storage.js";
 import { Store, sleep } from "../lib/store.js";
 
 const RETRY_MS = 5000;
@@ -90,11 +89,6 @@ export class ShopSettings extends Store {
   get trial() {
     const stored = this.closed ? readStored("trial") : null;
     return stored && Date.now() < stored.until ? stored.secret : undefined;
-  }
-
-  set trial(secret) {
-    writeStored("trial", secret && { secret, until: Date.now() + TRIAL_SECONDS * 1000 });
-    this.changed();
   }
 
   /** Whether the shop would refuse this browser's checkout, because it is closed. */

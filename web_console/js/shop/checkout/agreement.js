@@ -1,7 +1,8 @@
-// The lines and amounts that the customer has agreed to pay, which may be older than the offer.
+// The lines, amounts and delivery that the customer has agreed to. They may be older than the offer.
 
 import { gettext } from "../../lib/i18n.js";
 import { totalOf } from "../cart/offer.js";
+import { AgreedDelivery } from "./agreed_delivery.js";
 
 const CHARGE_NAMES = {
   discount: gettext("Discount"),
@@ -19,6 +20,7 @@ export class Agreement {
   #charges = null; // The amounts on top of the lines; null after a change made in this tab.
   #changing = new Set(); // The ids of items that this tab is changing.
   #isTotalKnown = true;
+  #delivery = new AgreedDelivery();
 
   get open() {
     return this.#lines !== null;
@@ -29,18 +31,25 @@ export class Agreement {
     this.accept(lines.map((line) => ({ ...line, price: line.previousPrice ?? line.price })));
   }
 
-  /** Agree to `lines`, and to the charges of the next offer. */
+  /** Agree to `lines`, and to the charges and the delivery of the next offer. */
   accept(lines) {
     this.#lines = new Map(
       lines.map(({ item, name, quantity, price }) => [item, { item, name, quantity, price }]),
     );
     this.#changing = new Set(lines.filter((line) => line.busy).map((line) => line.item));
+    this.#acceptNextOffer();
+  }
+
+  /** Also agree to the next delivery time, because that depends on the lines. */
+  #acceptNextOffer() {
+    this.#delivery = new AgreedDelivery();
     this.acceptNextCharges();
   }
 
-  /** Agree to the discount, shipping and tax that result from the customer's own change. */
+  /** Agree to the discount, shipping method and tax that result from the customer's own change. */
   acceptNextCharges() {
     this.#charges = null;
+    this.#delivery.acceptNextMethod();
   }
 
   end() {
@@ -53,14 +62,14 @@ export class Agreement {
     for (const item of this.#changing) {
       if (lines.some((line) => line.item === item)) continue;
       this.#changing.delete(item); // This tab removed the line.
-      this.acceptNextCharges();
+      this.#acceptNextOffer();
     }
     for (const { item, name, quantity, price, busy } of lines) {
       // Update once more when a change ends, so that a failed change does not look like an external
       // one.
       if (!busy && !this.#changing.delete(item)) continue;
       if (busy) this.#changing.add(item);
-      this.acceptNextCharges();
+      this.#acceptNextOffer();
       if (quantity === 0) this.#lines.delete(item);
       else
         this.#lines.set(item, {
@@ -74,7 +83,7 @@ export class Agreement {
 
   /**
    * Compare a current offer with the snapshot. Returns `{ item, name, before, now }` for each
-   * difference, with null for a missing side.
+   * difference, with null for a missing side, followed by each `DeliveryChange`.
    */
   review(offer) {
     const differences = this.#lineDifferences(offer.lines);
@@ -92,7 +101,7 @@ export class Agreement {
       }));
       differences.push({ item: "", name, before, now });
     }
-    return differences;
+    return [...differences, ...this.#delivery.review(offer)];
   }
 
   /** The agreed total as of the last review, or null if the customer has never seen one. */

@@ -1,4 +1,4 @@
-// The notice that lists what has changed since the customer agreed to an order's total.
+// The notice that lists what has changed since the customer agreed to an order.
 
 import { h, icon } from "../../lib/dom.js";
 import { formatInteger, formatMoney } from "../../lib/format.js";
@@ -13,7 +13,8 @@ export const CHANGED_ELSEWHERE = gettext(
  *
  * @param before the agreed total, or null if it is not known
  */
-export function changesNotice(differences, before, after, accept) {
+export function changesNotice(changes, before, after, accept) {
+  const differences = changes.filter(({ isDelivery }) => !isDelivery);
   const describeLine = (line, other) => {
     if (line === null) return "–";
     return line.quantity !== (other?.quantity ?? 1)
@@ -43,22 +44,24 @@ export function changesNotice(differences, before, after, accept) {
         h("h3", { class: "title", id: "changed-title" }, title(differences)),
         h("p", { class: "muted" }, interpolate(explanation(before, after), totals)),
       ),
-      h(
-        "table",
-        { class: "table" },
+      rows.length > 0 &&
         h(
-          "thead",
-          {},
+          "table",
+          { class: "table" },
           h(
-            "tr",
+            "thead",
             {},
-            h("th", { scope: "col" }, gettext("Product")),
-            h("th", { scope: "col", class: "num" }, pgettext("price", "Old")),
-            h("th", { scope: "col", class: "num" }, pgettext("price", "New")),
+            h(
+              "tr",
+              {},
+              h("th", { scope: "col" }, gettext("Product")),
+              h("th", { scope: "col", class: "num" }, pgettext("price", "Old")),
+              h("th", { scope: "col", class: "num" }, pgettext("price", "New")),
+            ),
           ),
+          h("tbody", {}, rows),
         ),
-        h("tbody", {}, rows),
-      ),
+      changes.filter(({ isDelivery }) => isDelivery).map(deliveryChange),
       h(
         "div",
         {},
@@ -71,16 +74,32 @@ export function changesNotice(differences, before, after, accept) {
             "data-focus": "accept",
             onclick: accept,
           },
-          before === after
-            ? gettext("Accept updated cart")
-            : interpolate(gettext("Accept new total of %(after)s"), totals),
+          interpolate(buttonText(differences, before, after), totals),
         ),
       ),
     ),
   );
 }
 
+function deliveryChange({ name, before, now }) {
+  return h(
+    "div",
+    { class: "wrap-anywhere" },
+    h("p", {}, name),
+    before && h("p", {}, h("s", {}, before)),
+    now && h("p", {}, h("strong", {}, now)),
+  );
+}
+
+function buttonText(differences, before, after) {
+  if (differences.length === 0) return gettext("Accept new delivery details");
+  return before === after
+    ? gettext("Accept updated cart")
+    : gettext("Accept new total of %(after)s");
+}
+
 function title(differences) {
+  if (differences.length === 0) return gettext("The delivery details have changed");
   // The discount, the shipping and the tax have no item.
   if (differences.every(({ item }) => !item)) return gettext("The total has changed");
   const onlyPrices = differences.every(

@@ -29,6 +29,7 @@ const RETRY_MS_MAX = 8000;
 export class Checkout extends Store {
   state = "idle";
   record = null;
+  /** @type {import("../../lib/api.js").ApiError | null} */
   error = null;
   order = null;
   attempts = 0;
@@ -135,9 +136,10 @@ export class Checkout extends Store {
     let order = null;
     let error = null;
     try {
-      const { total, version, contact, choices, key } = record;
+      const { total, delivery_digest, version, contact, choices, key } = record;
       const arrival = this.lastArrival.forCheckout();
-      const body = { expected_total: total, version, contact, ...choices, arrival };
+      const expected = { expected_total: total, expected_delivery: delivery_digest };
+      const body = { ...expected, version, contact, ...choices, arrival };
       order = await api("POST", "/checkout", { body, key });
     } catch (caught) {
       error = caught;
@@ -173,6 +175,10 @@ export class Checkout extends Store {
       this.session.onUnauthenticated();
     } else if (error.outcomeUnknown) {
       this.#scheduleRetry("unknown");
+    } else if (this.record.delivery_digest && error.message.includes('"expected_delivery"')) {
+      // A server of the previous release does not know this argument, which a retry may omit.
+      this.record.delivery_digest = undefined;
+      this.#send();
     } else if (!mayBePlaced && fieldOf(error) !== null) {
       this.#refuse();
     } else if (error.isTransient || error.code === "rate_limited") {

@@ -173,6 +173,10 @@ export function refusalText(error) {
   if (error.code === "cart_changed") return `${CHANGED_ELSEWHERE}.`;
   if (error.code === "price_changed")
     return gettext("A price changed while you were ordering. Check the total, then try again.");
+  if (error.details.reason === "delivery_changed")
+    return gettext(
+      "The delivery details changed while you were ordering. Check them, then try again.",
+    );
   if (fieldOf(error) === null) return errorText(error);
   return declineText(error) ?? gettext("Check your details, then place the order again.");
 }

@@ -3,6 +3,7 @@
 import { DISCOUNT_CODE_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { announce, announceError } from "../../lib/announce.js";
 import { h, icon, setAttribute, setText } from "../../lib/dom.js";
+import { formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
 import { declineText } from "../error_texts.js";
 import { field, textOf } from "../field.js";
@@ -39,8 +40,8 @@ export function discountField(draft, onchoice) {
     gettext("Remove code"),
   );
   const applied = h("p", { class: "applied-code" }, icon("check"), appliedText, removeButton);
-  const skipped = h("p", { class: "hint wrap-anywhere" });
-  const element = h("form", { class: "discount", onsubmit: apply }, entry, applied, skipped);
+  const note = h("p", { class: "hint wrap-anywhere" });
+  const element = h("form", { class: "discount", onsubmit: apply }, entry, applied, note);
   box.append(applyButton);
   draft.bind(input);
   draft.subscribe(() => setError(""));
@@ -75,13 +76,14 @@ export function discountField(draft, onchoice) {
       entry.hidden = acceptedCode !== undefined;
       applied.hidden = acceptedCode === undefined;
       setAttribute(applyButton, "aria-busy", isWanted && "true");
-      setText(skipped, acceptedCode === undefined ? "" : skippedText(quote));
-      skipped.hidden = skipped.textContent === "";
+      const notes = acceptedCode === undefined ? [] : [shippingText(quote), skippedText(quote)];
+      setText(note, notes.filter(Boolean).join(" "));
+      note.hidden = note.textContent === "";
       if (acceptedCode === undefined) return;
       setText(appliedText, interpolate(gettext("%(code)s applied"), { code: acceptedCode }));
       if (!hadFocus) return;
       removeButton.focus();
-      announce([appliedText.textContent, skipped.textContent].filter(Boolean).join(". "));
+      announce([appliedText.textContent, note.textContent].filter(Boolean).join(". "));
     },
     /** The `discount_code` argument for the quote, or undefined. */
     get choice() {
@@ -107,6 +109,15 @@ export function discountField(draft, onchoice) {
       return input;
     },
   };
+}
+
+/** Return the warning that a quote's code ends free shipping, or "". */
+function shippingText({ total, total_without_code: without }) {
+  if (without === undefined) return "";
+  const warning = gettext("This code takes the order below the minimum for free shipping.");
+  if (without >= total) return warning;
+  const advice = gettext("Without the code, the total is only %(total)s.");
+  return `${warning} ${interpolate(advice, { total: formatMoney(without) })}`;
 }
 
 /** Return the sentence that names the reduced items which a quote's code leaves out, or "". */

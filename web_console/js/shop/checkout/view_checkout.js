@@ -95,6 +95,7 @@ export function checkoutView(shop) {
     form.drawMethods();
     offer = quotes.isCurrent ? offerFromQuote(cart, quotes.quote) : offerFromCart(cart);
     offer.awaitsShipping = offer.requires_shipping && settings.shipping_methods.length > 0;
+    offer.awaitsTransfer = form.isByTransfer;
     if (!agreement.open) agreement.begin(cart.displayLines());
     const { isCurrent } = quotes;
     const differences = isCurrent ? agreement.review(offer) : [];
@@ -105,10 +106,11 @@ export function checkoutView(shop) {
   function showNotices(placeholder, showsChanges) {
     const { state, error } = checkout;
     const isRefused = state === "refused" && !isErrorAtField;
-    // The review explains a changed cart or price, once it has the new total.
+    // The review explains a changed cart, price or delivery, once it has the new quote.
     const isExplained =
       isRefused &&
-      ["price_changed", "cart_changed"].includes(error.code) &&
+      (["price_changed", "cart_changed"].includes(error.code) ||
+        error.details.reason === "delivery_changed") &&
       placeholder === null &&
       (showsChanges || !quotes.isCurrent);
     const asOf = placeholder === null ? cart.asOf : null;

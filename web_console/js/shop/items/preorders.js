@@ -16,7 +16,7 @@ export function latestOf(days) {
 }
 
 /** @param {string} day */
-function expectedText(day, isPickup = false) {
+export function expectedText(day, isPickup = false) {
   const onTime = isPickup
     ? gettext("Expected to be ready on %(date)s")
     : gettext("Expected to ship on %(date)s");

@@ -1,0 +1,71 @@
+"""A checkout keeps to the delivery details of its quote, also during an upgrade."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from cartnet.base import versions
+from cartnet.replication.objects.group import minimum_version
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.checkout.closing import TRIAL_SECONDS
+from tests.shop.books.bookshop import ADDRESS, Bookshop
+from tests.shop.checkout.delivery_cases import (
+    CHANGED,
+    Promises,
+    check_out,
+    quote,
+    refusal,
+)
+from tests.shop.market import Market
+
+
+class TestPromises(Promises):
+    @pytest.fixture
+    def shop(self):
+        shop = Bookshop()
+        yield shop
+        shop.stop()
+
+    def test_each_order_of_a_batch_is_checked_by_itself(self, shop):
+        digests = None, "outdated", quote(shop)["delivery_digest"], "outdated"
+        requests = []
+        for number, digest in enumerate(digests):
+            session = shop.log_in("s1", f"user{number}")
+            shop.ask("add_to_cart", session, item="mug", quantity=1)
+            args = {"address": ADDRESS, "expected_delivery": digest}
+            encoded = msgspec.Raw(msgspec.json.encode(args))
+            requests.append(Request(1, "checkout", encoded, session))
+
+        calls = [shop.router.call(each, shop.caller) for each in requests]
+        for call in calls:
+            call.addCallbacks(lambda _: None, lambda failure: failure.value.code)
+
+        assert [*map(shop.wait, calls)] == [None, "conflict", None, "conflict"]
+        assert b"take_batch" in b"".join(shop.groups["it"].entries)
+
+    def test_a_trial_link_expires(self, shop):
+        trial = shop.staff("create_trial_link")["trial"]
+        shop.skip(TRIAL_SECONDS)
+        assert shop.ask("check_trial_link", trial=trial) == {"seconds_left": 0}
+
+
+@pytest.mark.parametrize("upgraded", [(), ("s1",), ("it",)])
+def test_the_check_waits_for_both_groups_and_shuts_nobody_out(upgraded):
+    shop = Market(version=versions.OLDEST_SERVED)
+    shop.ada = shop.log_in("s1", "ada")
+    for name in upgraded:
+        shop.groups[name].upgrade(versions.V15)
+
+    shop.ask("add_to_cart", shop.ada, item="A", quantity=1)
+    assert check_out(shop, "outdated")["lines"]
+    for name in {"s1", "it"} - {*upgraded}:
+        assert b"expected_delivery" not in b"".join(shop.groups[name].entries)
+        shop.groups[name].upgrade(versions.V15)
+
+    shop.ask("add_to_cart", shop.ada, item="A", quantity=1)
+    assert refusal(shop, "outdated") == CHANGED
+    shop.ask("check_trial_link", trial="made up")
+    for group in shop.groups.values():
+        assert group.query(minimum_version) <= versions.OLDEST_SERVED
+    shop.stop()

@@ -1,0 +1,69 @@
+// @ts-check
+// Checks this browser's trial link, so that no page promises an order that would be refused. Only a
+// browser that has such a link loads this.
+
+import { TRIAL_SECONDS } from "../../generated/constants.js";
+import { api } from "../lib/api.js";
+import { gettext } from "../lib/i18n.js";
+import { readStored, writeStored } from "../lib/storage.js";
+import { toast } from "../lib/toast.js";
+
+/**
+ * A stored link. `until` is the end of its validity, and is missing until the link is checked.
+ *
+ * @typedef {{ secret: string, until?: number }} Link
+ */
+
+/**
+ * Return a function that checks the stored link. A checkout that uses the link up, or is refused
+ * despite it, removes it too.
+ *
+ * @param {object} shop
+ * @param {import("./settings.js").ShopSettings} shop.settings
+ * @param {import("./checkout/checkout.js").Checkout} shop.checkout
+ */
+export function trialLinkChecker({ settings, checkout }) {
+  /** @param {Link} [link] */
+  function store(link) {
+    writeStored("trial", link);
+    settings.changed();
+  }
+
+  function refuse() {
+    toast(gettext("This trial link is not valid. It may be used up or have expired."));
+    store();
+  }
+
+  checkout.subscribe(() => {
+    const { state, error } = checkout;
+    if (!settings.trial) return;
+    if (state === "placed") store();
+    else if (state === "refused" && error?.details.reason === "shop_closed") refuse();
+  });
+
+  return async () => {
+    /** @type {Link | null} */
+    const link = readStored("trial");
+    if (link === null) return;
+    const until = await validUntil(link);
+    // This browser's own checkout may have used the link, or another link may have been opened.
+    if (checkout.inProgress || readStored("trial")?.secret !== link.secret) return;
+    if (until > Date.now()) store({ ...link, until });
+    else if (link.until === undefined || settings.trial) refuse();
+    else store(); // The pages no longer promise an order.
+  };
+}
+
+/**
+ * Ask the server when a link expires. Without an answer, leave the decision to the checkout.
+ *
+ * @param {Link} link
+ */
+async function validUntil({ secret, until }) {
+  try {
+    const { seconds_left } = await api("POST", "/trial-link/check", { body: { trial: secret } });
+    return Date.now() + seconds_left * 1000;
+  } catch {
+    return until ?? Date.now() + TRIAL_SECONDS * 1000;
+  }
+}
