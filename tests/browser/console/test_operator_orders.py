@@ -169,7 +169,7 @@ def test_cancel_and_refund(browsers: Browsers, shop: ShopHelper) -> None:
 
 
 def test_manual_payment(browsers: Browsers, shop: ShopHelper) -> None:
-    """Staff can mark an order as paid, but must give a payment reference."""
+    """Staff can mark an order as paid, and give the payment a reference."""
     item = shop.put_item(shop.unique_name("TRAY"), "Tray")
     order = place_order(shop, item, paid=False)
     page = open_page(browsers, shop, "orders?show=unpaid")
@@ -179,10 +179,8 @@ def test_manual_payment(browsers: Browsers, shop: ShopHelper) -> None:
     )
     click_action(page, "Mark as paid …")
     modal = dialog(page, f"Mark order {order['number']} as paid?")
-    expect(modal).to_contain_text("Required.")
-    modal.get_by_role("button", name="Mark as paid").click()
+    expect(modal).to_contain_text(f"If empty, it is “order {order['number']}”.")
     expect(modal).to_contain_text("the full 12.90")
-    expect(modal).to_contain_text("Enter a payment reference.")
     modal.get_by_label("Reference").fill("cash")
     modal.get_by_role("button", name="Mark as paid").click()
     expect(page.get_by_role("region", name="Payment")).to_contain_text("reference cash")

@@ -14,7 +14,12 @@ from tests.browser.browsers import (
     violations,
 )
 from tests.browser.operator_page import dialog, open_page
-from tests.browser.order_pages import fetch_order, order_row, printed_page_count
+from tests.browser.order_pages import (
+    click_action,
+    fetch_order,
+    order_row,
+    printed_page_count,
+)
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.system.clusters import temporary_cluster
 
@@ -371,3 +376,26 @@ def test_typing_searches_all_orders(browsers, shop):
     expect(order_row(page, order)).to_contain_text("Shipped")
     everything = page.get_by_role("link", name="All", exact=True)
     expect(everything).to_have_attribute("aria-current", "true")
+
+
+def test_an_order_on_invoice_from_its_slip_to_its_payment(browsers, shop):
+    address = {**BERLIN, "name": "Anna Weber", "company": "Café Süd"}
+    order = enter(shop, line("BEANS", 6, Whole=1), address=address, invoice_days=14)
+    page = open_page(browsers, shop, f"orders/{order['id']}", width=PHONE)
+    expect(page.locator(".slip")).to_contain_text("No choice")
+    click_action(page, "Mark as shipped")
+    modal = dialog(page, "Ship order")
+    expect(modal).to_contain_text("this issues the invoice and starts the days to pay")
+    button(modal, "Mark as shipped").click()
+    expect(modal).to_be_hidden()
+
+    page.goto("/operator#orders?show=on-invoice")
+    expect(order_row(page, order)).to_contain_text("Café Süd, Anna Weber")
+    expect(order_row(page, order)).to_contain_text("Due ")
+
+    order_row(page, order).get_by_role("link").click()
+    click_action(page, "Mark as paid")
+    button(dialog(page, "as paid?"), "Mark as paid").click()
+    expect(page.get_by_role("dialog")).to_have_count(0)
+    paid = fetch_order(shop, order)
+    assert paid["payment"]["reference"] == f"order {order['number']}"

@@ -135,6 +135,12 @@ def test_she_starts_on_to_pack_and_ships_from_the_list(shop, page):
 
     page.get_by_role("searchbox").fill("weber anna")
     expect(order_row(page, paid)).to_contain_text("Shipped")
+    page.get_by_role("searchbox").fill("nobody")
+    expect(page.get_by_text("You can see only the orders to pack")).to_be_visible()
+
+    page.goto(f"/operator#orders/{paid['id']}")
+    button(page, "Add parcel").click()
+    expect(dialog(page, "Add a parcel")).not_to_contain_text("earlier numbers")
 
 
 def test_she_ships_one_order_and_corrects_its_parcels(shop, page):

@@ -10,7 +10,14 @@ import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { capitalise } from "../widgets/words.js";
 import { getOrder } from "./order_api.js";
-import { awaitsLaterPayment, displayName, listOrders, orderName } from "./order_labels.js";
+import {
+  awaitsLaterPayment,
+  defaultReference,
+  displayName,
+  listOrders,
+  orderName,
+  withCompany,
+} from "./order_labels.js";
 
 // Stripe and other programs report the payments that they take.
 const REPORTED_METHODS = ["stripe", "outside"];
@@ -33,7 +40,7 @@ export function openPaymentsDialog(selected, applyToEach) {
   const orders = selected.filter(awaitsConfirmation);
   const others = selected.filter((order) => !orders.includes(order));
   const reference = new TextField("reference", "Reference", {
-    hint: `Visible to the customers. If empty, each gets its own, such as “${ownReference(orders[0])}”.`,
+    hint: `Visible to the customers. If empty, each gets its own, such as “${defaultReference(orders[0])}”.`,
     maxlength: CONTACT_CHARACTERS_MAX,
     spellcheck: "false",
   });
@@ -51,16 +58,14 @@ export function openPaymentsDialog(selected, applyToEach) {
     confirmLabel: "Mark as paid",
     send: () => {
       const typed = reference.value;
-      return applyToEach(orders, (order) => confirmPayment(order, typed ?? ownReference(order)));
+      return applyToEach(orders, (order) =>
+        confirmPayment(order, typed ?? defaultReference(order)),
+      );
     },
     done: (/** @type {unknown[]} */ paid) => {
       if (paid.length > 0) toast(`${plural(paid.length, "order")} marked as paid.`);
     },
   });
-}
-
-function ownReference(/** @type {Api.Order} */ order) {
-  return `order ${orderName(order)}`;
 }
 
 /** Format the sum of the orders' totals. The shop may have changed its currency between them. */
@@ -83,7 +88,7 @@ function amountsTable(/** @type {Api.Order[]} */ orders) {
       h(
         "td",
         { class: "wrap-anywhere", dir: "auto" },
-        order.contact?.name ?? displayName(order.user),
+        withCompany(order, order.contact?.name ?? displayName(order.user)),
       ),
       h("td", { class: "num" }, formatMoney(order.total, order)),
     ),

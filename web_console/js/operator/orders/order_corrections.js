@@ -108,7 +108,9 @@ function addParcel(order, done, account) {
     title: `Add a parcel to order ${orderName(order)}`,
     fields: [
       new TextField("tracking", "Tracking number", {
-        hint: "The customer sees it with the earlier numbers.",
+        hint: numbers.some(Boolean)
+          ? "The customer sees it with the earlier numbers."
+          : "Visible to the customer.",
         missing: "Enter the parcel's tracking number.",
         check: (text) => numbers.includes(text) && "This order has that number already.",
         maxlength: CONTACT_CHARACTERS_MAX,

@@ -307,6 +307,17 @@ export function orderName(/** @type {Pick<Api.Order, "id" | "number">} */ { numb
   return String(number ?? id);
 }
 
+/** Return the reference that a payment gets unless staff type another. */
+export function defaultReference(/** @type {Api.Order} */ order) {
+  return `order ${orderName(order)}`;
+}
+
+/** Put the buyer's company, which a bank statement shows, before the customer's name. */
+export function withCompany(/** @type {Api.Order} */ order, /** @type {string} */ name) {
+  const company = (order.billing_address ?? order.address)?.company;
+  return [...new Set([company, name])].filter(Boolean).join(", ");
+}
+
 /** Return the labels of the changes in an order's history, by kind. */
 export function changeLabels(order) {
   return {

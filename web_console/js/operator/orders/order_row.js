@@ -2,9 +2,10 @@
 
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
+import { isBilled } from "../../lib/invoice_terms.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { storedLabel } from "../personal_text/line_texts.js";
-import { displayName, orderName, statusBadges } from "./order_labels.js";
+import { displayName, orderName, statusBadges, withCompany } from "./order_labels.js";
 import { holdsOf } from "./shipping_holds.js";
 
 const THUMBNAILS_MAX = 3;
@@ -63,7 +64,8 @@ export class OrderRow {
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
     const { contact, lines, total, user } = order;
-    setText(this.customer, contact?.name ?? (this.account.isPacker ? "" : displayName(user)));
+    const name = contact?.name ?? (this.account.isPacker ? "" : displayName(user));
+    setText(this.customer, withCompany(order, name));
     this.#drawThumbnails(lines.slice(0, THUMBNAILS_MAX).map(({ item }) => item));
     const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     setText(
@@ -77,7 +79,9 @@ export class OrderRow {
     );
     setText(this.total, total === null ? "" : formatMoney(total, order));
     const withdrawal = needsBadge && h("span", { class: "badge bad" }, "Withdrawal");
-    setChildren(this.state, statusBadges(order, this.account), withdrawal, packingBadges(order));
+    const badges = [statusBadges(order, this.account), withdrawal, packingBadges(order)];
+    const due = isBilled(order) && `Due ${this.shop.formatDate(order.due_at)}`;
+    setChildren(this.state, badges, due && h("span", { class: "small muted" }, due));
   }
 
   /** Show the pictures of some items. They are fetched again only if a swap has changed them. */

@@ -37,6 +37,7 @@ const UNIX_TIME = /^\d{1,11}$/;
 const REFUND_FILTER = "pay-back";
 // In the other tabs, orders are ticked because of their money, which partners do not share.
 const PACKING_FILTERS = [DEFAULT_FILTER, "packed", "all"];
+const PACKER_SCOPE = "You can see only the orders to pack, and those shipped in the last week.";
 const UNAVAILABLE =
   "Orders cannot be listed because part of the shop is not responding. They will appear when it " +
   "is back.";
@@ -437,6 +438,7 @@ export class Orders {
       this.emptyState,
       icon(loaded && this.filter === DEFAULT_FILTER && !isSearch ? "check" : "box"),
       h("p", {}, text),
+      loaded && isSearch && this.account.isPacker && h("p", {}, PACKER_SCOPE),
       loaded && this.filter === DEFAULT_FILTER && !isSearch && this.#unpaidLink,
     );
   }

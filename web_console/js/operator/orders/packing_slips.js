@@ -185,7 +185,11 @@ export class PackingSlips {
                     choice_label ?? this.#textLabels.get(item) ?? gettext("Personal text"),
                     "slip-label",
                   ),
-                textList({ texts, quantity: ordered }, quantity < ordered, TEXT_LINES_MAX),
+                textList(
+                  { texts, choice_label, quantity: ordered },
+                  quantity < ordered,
+                  TEXT_LINES_MAX,
+                ),
               ),
               h("td", {}, h("bdi", {}, item)),
               h("td", {}, h("span", { class: "slip-box" })),

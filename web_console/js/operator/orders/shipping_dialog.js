@@ -2,6 +2,7 @@
 // The warnings against packing or shipping orders, and the dialog that shows them.
 
 import { api } from "../../lib/api.js";
+import { isBilled, isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
@@ -52,6 +53,13 @@ export function partnerWarning(orders) {
   });
   const title = "An order that belongs in the same parcel is not included";
   return sentences.length > 0 && warningNotice(title, sentences.join(" "));
+}
+
+/** Say which of the orders are billed by shipping them, or return "" if none is. */
+export function describeBilling(/** @type {Api.Order[]} */ orders) {
+  const unbilled = orders.filter((order) => isOwedOnInvoice(order) && !isBilled(order));
+  if (unbilled.length === 0) return "";
+  return `For ${listOrders(unbilled)}, this issues the invoice and starts the days to pay.`;
 }
 
 /**

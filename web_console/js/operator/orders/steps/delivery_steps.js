@@ -9,7 +9,7 @@ import { updateOrder } from "../order_api.js";
 import { nameLinkedOrders } from "../order_copies.js";
 import { listOrders, orderName } from "../order_labels.js";
 import { loadPartners, PartnerChoices } from "../order_partners.js";
-import { loadWithdrawalWarnings, openShippingDialog } from "../shipping_dialog.js";
+import { describeBilling, loadWithdrawalWarnings, openShippingDialog } from "../shipping_dialog.js";
 import { holdsOf } from "../shipping_holds.js";
 import { noteFields, onSuccess } from "./step_forms.js";
 
@@ -95,6 +95,7 @@ async function confirmDelivery(
   const hasTracking = fields.some(({ name }) => name === "tracking");
   const dialog = {
     ...form,
+    description: delivery === "shipped" && describeBilling([order]),
     notice: [withdrawals, choices.warnings, choices.amountNotices],
     fields: [...choices.fields, ...fields],
     send: (

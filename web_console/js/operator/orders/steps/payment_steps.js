@@ -11,7 +11,7 @@ import { integerField } from "../../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../../widgets/form_dialog.js";
 import { updateOrder } from "../order_api.js";
 import { orderLink } from "../order_copies.js";
-import { doubtfulMatchNumber, orderName } from "../order_labels.js";
+import { defaultReference, doubtfulMatchNumber, orderName } from "../order_labels.js";
 import { openAnotherPaymentDialog } from "../unmatched_payments.js";
 import { onSuccess } from "./step_forms.js";
 
@@ -89,22 +89,24 @@ function confirmPayment(order, done) {
     }`,
     fields: [
       new TextField("reference", "Reference", {
-        hint: "Required. For example, the transaction number or “cash”. Visible to the customer.",
-        required: true,
-        missing: "Enter a payment reference.",
+        hint:
+          "For example, the transaction number or “cash”. Visible to the customer. " +
+          `If empty, it is “${defaultReference(order)}”.`,
         maxlength: CONTACT_CHARACTERS_MAX,
         spellcheck: "false",
       }),
       another,
     ],
     confirmLabel: "Mark as paid",
-    send: (values, options) =>
-      updateOrder(order, "payment", { ...payment, ...values }, options).catch((error) => {
-        if (error.details?.reason !== "already_replaced") throw error;
-        showSuccessor({ id: error.details.successor, number: error.details.number });
-        const problem = "Nothing was recorded. Tick the box only if the customer has paid twice.";
-        throw new ApiError("conflict", problem, { details: { field: another.name } });
-      }),
+    send: ({ reference = defaultReference(order), ...values }, options) =>
+      updateOrder(order, "payment", { ...payment, reference, ...values }, options).catch(
+        (error) => {
+          if (error.details?.reason !== "already_replaced") throw error;
+          showSuccessor({ id: error.details.successor, number: error.details.number });
+          const problem = "Nothing was recorded. Tick the box only if the customer has paid twice.";
+          throw new ApiError("conflict", problem, { details: { field: another.name } });
+        },
+      ),
     done: onSuccess(order, "marked as paid", done),
   });
 }
