@@ -207,3 +207,22 @@ def test_exchange_asks_for_a_choice(browsers, shop):
     confirm(dialog(page, "even exchange"), "Create free order")
 
     expect(card(page, "1 item")).to_contain_text(re.compile("Grind.*Whole"))
+
+
+def test_a_single_choice_covers_the_quantity_until_units_are_typed(browsers, shop):
+    item = shop.put_item("SANTOS", "Santos", stock=20, text_field=GRIND)
+    page = open_page(browsers, shop, "new-order", width=390)
+    page.get_by_role("combobox", name="Add a product").fill(item)
+    page.get_by_role("option", name="Santos").click()
+    quantity, units = (page.get_by_label(n, exact=True) for n in ("Quantity", "Units"))
+
+    quantity.fill("6")
+    page.get_by_label("Grind").select_option("Whole")
+    expect(units).to_have_value("6")
+    click(page, "Increase quantity")
+    expect(units).to_have_value("7")
+
+    units.fill("2")
+    quantity.fill("5")
+    page.get_by_label("Grind").select_option("Filter")
+    expect(units).to_have_value("2")

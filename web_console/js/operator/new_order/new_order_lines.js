@@ -142,6 +142,7 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
     texts.element,
   );
   const draw = () => {
+    texts.followQuantity();
     if (copied && quantity.value)
       discount.showValue(Math.round((copied.amount * quantity.value) / copied.units));
     const stock = item.stock

@@ -99,6 +99,9 @@ function createEntryField(
 
 /** The texts of a line that staff enter. The item's own rules bind only customers. */
 export class LineTexts extends FieldList {
+  /** @type {WeakSet<FieldGroup>} The rows whose units were typed, or copied for part of a line. */
+  #counted = new WeakSet();
+
   /**
    * @param {Pick<Api.Item, "text_field">} item
    * @param {{ value: number }} units the field with the line's quantity
@@ -117,7 +120,11 @@ export class LineTexts extends FieldList {
         max: QUANTITY_MAX,
         missing: "Enter 1 or more.",
       });
-      return new FieldGroup([text, count], h("div", {}, text.element, count.element, removeButton));
+      const element = h("div", {}, text.element, count.element, removeButton);
+      const row = new FieldGroup([text, count], element);
+      text.input.addEventListener("input", () => this.followQuantity());
+      count.input.addEventListener("input", () => this.#counted.add(row));
+      return row;
     };
     const newValue = () => ({ quantity: 1 });
     super("texts", {
@@ -126,13 +133,24 @@ export class LineTexts extends FieldList {
       createRow,
       newValue,
     });
+    this.units = units;
+    this.areChoices = Boolean(field?.choices);
     this.element.classList.add("new-texts");
     this.showValue(field ? [newValue()] : []);
   }
 
-  showValue(/** @type {object[]} */ texts) {
+  showValue(/** @type {Partial<Api.LineText>[]} */ texts) {
     super.showValue(texts);
     this.element.hidden = texts.length === 0;
+    const isForPart = ({ value }) => value.text && value.quantity !== this.units.value;
+    this.#counted = new WeakSet(this.rows.filter(isForPart));
+  }
+
+  /** Let a single choice cover the whole line, unless it has its own number of units. */
+  followQuantity() {
+    const [row, ...others] = this.rows;
+    if (!this.areChoices || !row || others.length > 0 || this.#counted.has(row)) return;
+    if (this.units.value) row.find(["quantity"]).showValue(this.units.value);
   }
 
   /** The rows that have a text. @returns {Api.LineText[]} */
