@@ -258,11 +258,11 @@ class Importer:
 
     async def _plan_delivery(self) -> Additions:
         """Tell the plan which of its additions the shop has made recently."""
-        quantities = await self._plan.run(ImportPlan.quantities_to_add)
-        if not quantities:
-            return Additions("", {}, 0, 0)
-        found = await self._send(FIND_DELIVERED_LINES(quantities=quantities))
-        return await self._plan.run(ImportPlan.plan_delivery, self._key, found.lines)
+        items = await self._plan.run(ImportPlan.finish_delivery)
+        if not items:
+            return Additions("", {})
+        found = await self._send(FIND_DELIVERED_LINES(items=tuple(items)))
+        return await self._plan.run(ImportPlan.plan_delivery, self._key, found)
 
     async def _identify_shop(self) -> None:
         """Fetch the shop's id, if the file needs its records or this release's calls.
@@ -427,13 +427,18 @@ class Importer:
 
     async def _add_stock(self, additions: Additions) -> bool:
         """Add the file's units. Return False if it must be compared again first."""
-        batch, quantities, add_again, _ = additions
+        batch, quantities, add_again, correct, _ = additions
         if not quantities:
             return True
         self.is_adding_stock = True
         try:
             await self._send_raw(
-                ADD_DELIVERY(batch=batch, quantities=quantities, add_again=add_again)
+                ADD_DELIVERY(
+                    batch=batch,
+                    quantities=quantities,
+                    add_again=add_again,
+                    correct=correct,
+                )
             )
         except ApiError as error:
             if error.code != "conflict":

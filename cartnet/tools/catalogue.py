@@ -126,7 +126,7 @@ def _raise_errors(report: Report) -> None:
         columns = notice.options.get("columns")
         if (
             notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"}
-            or notice.options.keys() & {"add_again", "omit_added"}
+            or notice.options.keys() & {"add_again", "same_delivery"}
             or ("prices" in notice.options and not notice.warning)
             or notice.options.get("omit_zero_prices") == "false"
             or notice.text.startswith(SIMILAR_ID.text)
@@ -211,7 +211,7 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         update_options=parsed.update_options,
         signed_stock=parsed.signed_stock,
         add_again=parsed.add_again,
-        omit_added=parsed.omit_added,
+        same_delivery=parsed.same_delivery,
         content_from_options=parsed.content_from_options,
     )
     # With several sheets, each has its own --columns. Otherwise the last --columns

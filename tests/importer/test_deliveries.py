@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import closing
 from io import BytesIO
+from itertools import pairwise
 
 import pytest
 
@@ -103,6 +104,12 @@ def test_a_reused_batch_hides_no_new_line(shop) -> None:
     assert shop.stocks == {"tea": 17, "mug": 2}
 
 
+def test_an_unknown_batch_cannot_be_corrected(shop) -> None:
+    correction = {"batch": "expired", "quantities": {"tea": 7}, "correct": True}
+    with pytest.raises(ApiError, match="none of these items"):
+        shop.ask("add_delivery", shop.operator, **correction)
+
+
 def test_a_preview_shows_the_sums_and_adds_nothing(shop) -> None:
     report = shop.try_import(DELIVERY, dry_run=True)
     assert [(i.stock_before, i.stock) for i in report.items] == [(5, 17), (2, 5)]
@@ -144,15 +151,15 @@ def test_a_new_delivery_may_share_a_line(shop, other_rows, tea) -> None:
     assert "a new delivery (add_again=1)" in refused.errors[0].reason
     assert "This delivery" not in texts(refused)
 
-    preview = shop.try_import(text, dry_run=True, omit_added=True)
-    assert [each.warning for each in preview.notices] == [True]
+    preview = shop.try_import(text, dry_run=True, same_delivery=True)
+    assert "Nothing more is added to 1 item" in texts(preview)
     shop.import_text(text, add_again=1)
     assert shop.stocks == {"tea": tea, "mug": 8}
 
 
 def test_a_delivery_is_forgotten_after_its_time(shop, monkeypatch) -> None:
     shop.import_text(DELIVERY)
-    shop.import_text("SKU,Add stock\ntea,1\n")
+    shop.import_text("SKU,Add stock\ntea,1\n", add_again=1)
     assert shop.try_import(DELIVERY).errors
     monkeypatch.setattr(deliveries, "DELIVERY_KEPT_SECONDS", 2)
     shop.run(3)
@@ -166,9 +173,54 @@ def test_a_corrected_file_adds_only_the_rest(shop) -> None:
     assert shop.stocks == {"tea": 5, "mug": 2}
     shop.import_text(mistyped, skip_bad_rows=True)
 
-    assert "to 1 of the 2 items in this file: tea" in texts(shop.try_import(DELIVERY))
-    report = shop.import_text(DELIVERY, omit_added=True)
+    assert "to 1 of the 2 items in this file: 12 of tea" in texts(
+        shop.try_import(DELIVERY)
+    )
+    report = shop.import_text(DELIVERY, same_delivery=True)
     assert (shop.stocks, report.changed) == ({"tea": 17, "mug": 5}, 1)
+
+
+@pytest.mark.parametrize("other_rows", ["", "mug,3\n"])
+def test_a_corrected_quantity_adds_only_the_difference(shop, other_rows) -> None:
+    shop.import_text(f"SKU,Add stock\ntea,5\n{other_rows}")
+    mugs = shop.stocks["mug"]
+    for before, units in pairwise([5, 7, 9, 5, 0, 5]):
+        text = f"SKU,Add stock\ntea,{units}\n{other_rows}"
+        assert "same_delivery" in answers(shop.try_import(text))
+        (shown,) = shop.try_import(text, dry_run=True, same_delivery=True).items
+        report = shop.import_text(text, same_delivery=True)
+        assert shop.stocks == {"tea": 5 + units, "mug": mugs}
+        assert (shown.stock, report.units_added) == (5 + units, units - before)
+
+
+def test_a_correction_leaves_other_deliveries_alone(shop) -> None:
+    shop.import_text("SKU,Name,Price,Stock\npot,Pot,7.00,0\n")
+    shop.import_text("SKU,Add stock\npot,10\n")
+    shop.import_text(DELIVERY)
+    shop.import_text("SKU,Add stock\nmug,20\n", add_again=1)
+    shop.import_text("SKU,Add stock\ntea,12\nmug,4\npot,1\n", same_delivery=True)
+    assert shop.stocks == {"tea": 17, "mug": 2 + 4 + 20, "pot": 11}
+
+
+def test_the_rest_of_a_delivery_may_have_had_its_own_file(shop) -> None:
+    shop.import_text("SKU,Add stock\ntea,12\n")
+    shop.import_text("SKU,Add stock\nmug,3\n")
+    shop.import_text(DELIVERY, same_delivery=True)
+    assert shop.stocks == {"tea": 17, "mug": 5}
+
+
+def test_a_correction_puts_back_only_what_was_taken(shop) -> None:
+    shop.import_text("SKU,Add stock\nmug,-10\n")
+    shop.import_text("SKU,Add stock\nmug,-1\n", same_delivery=True)
+    assert shop.stocks["mug"] == 1
+
+
+def test_two_people_may_make_the_same_correction(shop) -> None:
+    shop.import_text(DELIVERY)
+    text = DELIVERY.replace("12", "14")
+    shop.before = lambda: shop.import_text(text, same_delivery=True)
+    shop.import_text(text, same_delivery=True)
+    assert shop.stocks == {"tea": 19, "mug": 5}
 
 
 @pytest.mark.parametrize("key", [None, "k"])
@@ -197,7 +249,7 @@ def test_new_items_get_their_units_once(shop) -> None:
     text = "SKU,Name,Price,Stock,Add stock\npot,Pot,7.00,,4\ncup,Cup,3.00,1,4\n"
     report = shop.import_text(text, stock=100)
     assert (report.added, report.changed) == (2, 0)
-    shop.import_text(text, omit_added=True)
+    shop.import_text(text, same_delivery=True)
     assert (shop.stocks["pot"], shop.stocks["cup"]) == (4, 5)
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from cartnet.importer.fields.columns.headers import parse_column_map
 from cartnet.importer.fields.context import ImportOptions
+from cartnet.importer.plan.report import format_notice
 from tests.importer.files import items, parse
 
 CLOTHES = """\
@@ -61,4 +62,6 @@ def test_choices_that_give_only_a_label(titles, columns, item_id, label):
 def test_warnings_suggest_choosing_both_columns(columns, count):
     notices = parse(CLOTHES, choose(columns)).notices
 
-    assert sum("option=Size+Colour" in each.text for each in notices) == count
+    lines = [line for each in notices for line in format_notice(each)]
+    assert sum("option=Size+Colour" in line for line in lines) == count
+    assert not any("--columns" in each.text for each in notices)

@@ -167,8 +167,8 @@ CAUSES: Final = (
     Cause(
         "add_delivery",
         "shop.catalogue.deliveries:_ALREADY_ADDED",
-        "Another delivery has added the same quantity to one of the items within the"
-        " last day, and `add_again` does not allow for it",
+        "One of the items has had another delivery within the last day, and"
+        " `add_again` does not allow for it",
         "already_added",
     ),
     Cause(

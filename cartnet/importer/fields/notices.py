@@ -13,6 +13,11 @@ import msgspec
 from cartnet.base.limits import IMPORT_SHOWN_ITEMS_MAX
 from cartnet.importer.rows.text import quoted
 
+CHOOSE_OPTIONS: Final = (
+    'If they are variants, choose each column in which they differ as "Size or colour".'
+)
+"""Advice in a notice, to which the terminal's report adds the option to use."""
+
 _NAMES_SHOWN: Final = 5
 
 

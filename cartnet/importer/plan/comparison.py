@@ -411,7 +411,7 @@ class Comparison:
                 if self._stock is None and item.track_stock is not False:
                     self._unstocked.add(row, row)
             self._record(row, item.item, old, changes)
-            if units:
+            if units is not None:
                 outcome = _outcome(item.item, old, changes, self._decimals)
                 self.delivery.add(row, old, changes, outcome)
 

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from collections import defaultdict
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
-from zoneinfo import ZoneInfo
 
 import msgspec
 from msgspec.structs import replace
@@ -14,7 +13,11 @@ from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_SHOWN_ITEMS_MAX, S
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
-from cartnet.shop.catalogue.deliveries import DELIVERY_ITEMS_MAX
+from cartnet.shop.catalogue.deliveries import (
+    DELIVERY_ITEMS_MAX,
+    DeliveredLines,
+    units_to_add,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -57,19 +60,30 @@ _OMITTED: Final = Note(
     " delivery",
     is_warning=True,
 )
+_CORRECTED: Final = Note("Only the difference is added to {items}")
 
 
 class _Line(NamedTuple):
     """A row that adds stock.
 
-    :ivar outcome: the item as the import leaves it, with the units added.
+    :ivar outcome: the item as the import leaves it, before the units are added.
     :ivar is_only_change: whether the row changes nothing else.
+    :ivar earlier: the line that the row corrects.
     """
 
     row: int
     quantity: int
     outcome: Outcome
     is_only_change: bool
+    earlier: DeliveredLine | None = None
+
+    @property
+    def units(self) -> int:
+        return units_to_add(self.quantity, self.earlier)
+
+    @property
+    def stock_after(self) -> int:
+        return min(max(self.outcome.stock + self.units, 0), STOCK_MAX)
 
 
 class Additions(NamedTuple):
@@ -80,8 +94,9 @@ class Additions(NamedTuple):
 
     batch: str
     quantities: dict[str, int]
-    add_again: int
-    changed: int
+    add_again: int = 0
+    correct: bool = False
+    changed: int = 0
 
 
 class Delivery:
@@ -95,10 +110,12 @@ class Delivery:
         self._parsed = parsed
         self._is_upgraded = is_upgraded
         self._lines: dict[str, _Line] = {}
+        self._zeros: list[_Line] = []
         self._encoded_bytes = 0
         self._first_excess_row: int | None = None
-        self._unconfirmed: list[DeliveredLine] = []
+        self._unconfirmed = DeliveredLines()
         self._batch = ""
+        self._is_correction = False
 
     def keep_stock(
         self, row: int, old: DescribedItem | None, item: StagedItem
@@ -129,24 +146,32 @@ class Delivery:
         outcome: Outcome,
     ) -> None:
         """Take a row that adds stock, with its other changes and their outcome."""
-        quantity = self.quantity_of(row) or 0
-        if not self._is_upgraded:
-            self.findings.add(_UPGRADING, row)
-        elif self._parsed.table.id_of(row) != outcome.id:
-            self.findings.add(_SPLIT, row)
-        elif outcome.stock == STOCK_MAX:
-            self.findings.add(_UNTRACKED, row)
-        elif old and old.preorder_date:
-            self.findings.add(_PREORDER, row)
+        outcome = replace(outcome, stock_before=old and old.stock)
+        line = _Line(row, self.quantity_of(row) or 0, outcome, not changes)
+        if obstacle := self._obstacle(line, old):
+            if line.quantity:
+                self.findings.add(obstacle, row)
+        elif not line.quantity:
+            if len(self._zeros) < DELIVERY_ITEMS_MAX:
+                self._zeros.append(line)
         elif self._is_full:
             self._first_excess_row = self._first_excess_row or row
         else:
-            if outcome.stock + quantity < 0:
-                self.findings.add(_TOO_FEW, row)
-            stock = min(max(outcome.stock + quantity, 0), STOCK_MAX)
-            outcome = replace(outcome, stock=stock, stock_before=old and old.stock)
-            self._lines[outcome.id] = _Line(row, quantity, outcome, not changes)
-            self._encoded_bytes += len(msgspec.json.encode({outcome.id: quantity}))
+            self._keep(line)
+
+    def _obstacle(self, line: _Line, old: DescribedItem | None) -> Note | None:
+        if not self._is_upgraded:
+            return _UPGRADING
+        if self._parsed.table.id_of(line.row) != line.outcome.id:
+            return _SPLIT
+        if line.outcome.stock == STOCK_MAX:
+            return _UNTRACKED
+        return _PREORDER if old and old.preorder_date else None
+
+    def _keep(self, line: _Line) -> None:
+        self._lines[line.outcome.id] = line
+        encoded = msgspec.json.encode({line.outcome.id: line.quantity})
+        self._encoded_bytes += len(encoded)
 
     @property
     def _is_full(self) -> bool:
@@ -154,34 +179,96 @@ class Delivery:
         is_too_long = self._encoded_bytes > IMPORT_PART_BYTES_MAX
         return is_too_long or len(self._lines) == DELIVERY_ITEMS_MAX
 
+    def finish(self) -> list[str]:
+        """Return the items whose recent deliveries :meth:`use` needs.
+
+        A 0 matters only as a correction, so such rows get the room that is left.
+        """
+        while self._zeros and not self._is_full:
+            self._keep(self._zeros.pop())
+        return list(self._lines)
+
     @property
-    def quantities(self) -> dict[str, int]:
+    def _quantities(self) -> dict[str, int]:
         return {item: line.quantity for item, line in self._lines.items()}
 
-    def use(self, key: str, delivered: Sequence[DeliveredLine]) -> None:
+    def use(self, key: str, delivered: DeliveredLines) -> None:
         """Take the lines that the shop has added within the last day.
 
         :param key: a text that only a retry of this import has too.
         """
-        identity = msgspec.json.encode([key, self.quantities])
+        identity = msgspec.json.encode([key, self._quantities])
         self._batch = sha256(identity).hexdigest()
         options = self._parsed.options
-        for each in (each for each in delivered if each.batch != self._batch):
-            if options.omit_added:
+        is_retry = any(each.batch == self._batch for each in delivered.lines)
+        if delivered.lines and not is_retry:
+            if options.same_delivery:
+                self._correct(delivered.lines)
+            elif delivered.times > options.add_again:
+                self._unconfirmed = delivered
+                return
+        for item, line in list(self._lines.items()):
+            if not (line.quantity or line.earlier):
+                del self._lines[item]
+            elif line.outcome.stock + line.units < 0:
+                self.findings.add(_TOO_FEW, line.row)
+
+    def _correct(self, delivered: Sequence[DeliveredLine]) -> None:
+        """Make the file a correction of the delivery that it resembles most."""
+        original = self._most_similar(delivered)
+        self._batch, self._is_correction = original[0].batch, True
+        for each in original:
+            line = self._lines[each.item]._replace(earlier=each)
+            self._lines[each.item] = line
+            if line.units:
+                change = f"{line.quantity} instead of {each.quantity}"
+                self.findings.add(_CORRECTED, line.row, change)
+            else:
+                self.findings.add(_OMITTED, line.row)
+        # A part of the delivery may have been imported from a file of its own.
+        for each in delivered:
+            other = self._lines.get(each.item)
+            if other and not other.earlier and other.quantity == each.quantity:
                 self.findings.add(_OMITTED, self._lines.pop(each.item).row)
-            elif each.times > options.add_again:
-                self._unconfirmed.append(each)
+
+    def _most_similar(self, delivered: Sequence[DeliveredLine]) -> list[DeliveredLine]:
+        """Return the delivery with the most equal lines, then items, or the latest."""
+        batches: dict[str, list[DeliveredLine]] = defaultdict(list)
+        for each in delivered:
+            batches[each.batch].append(each)
+
+        def similarity(lines: list[DeliveredLine]) -> tuple[int, int, int]:
+            equal = sum(self._lines[e.item].quantity == e.quantity for e in lines)
+            return equal, len(lines), -min(each.age for each in lines)
+
+        return max(batches.values(), key=similarity)
+
+    @property
+    def _changing_lines(self) -> dict[str, _Line]:
+        return {item: line for item, line in self._lines.items() if line.units}
+
+    @property
+    def units_added(self) -> int:
+        """The change of the stock of all items together."""
+        lines = self._lines.values()
+        return sum(line.stock_after - line.outcome.stock for line in lines)
 
     def additions(self) -> Additions:
-        changed = sum(line.is_only_change for line in self._lines.values())
-        add_again = self._parsed.options.add_again
-        return Additions(self._batch, self.quantities, add_again, changed)
+        return Additions(
+            self._batch,
+            self._quantities,
+            self._parsed.options.add_again,
+            self._is_correction,
+            sum(line.is_only_change for line in self._changing_lines.values()),
+        )
 
     def outcomes(self, others: Sequence[Outcome]) -> list[Outcome]:
         """Return the first outcomes for the report, with those of the delivery."""
-        lines = sorted(self._lines.values(), key=lambda line: line.row)
-        rest = [each for each in others if each.id not in self._lines]
-        return [*(line.outcome for line in lines), *rest][:IMPORT_SHOWN_ITEMS_MAX]
+        changing = self._changing_lines
+        lines = sorted(changing.values(), key=lambda line: line.row)
+        own = [replace(line.outcome, stock=line.stock_after) for line in lines]
+        rest = [each for each in others if each.id not in changing]
+        return [*own, *rest][:IMPORT_SHOWN_ITEMS_MAX]
 
     def question(self) -> tuple[Remark, list[Notice]] | None:
         """Return an error and its answers, if the delivery cannot simply be added."""
@@ -193,24 +280,30 @@ class Delivery:
                 f" {len(self._lines)} items"
             )
             return parsed.remark(self._first_excess_row, "add_stock", reason), []
-        if not self._unconfirmed:
+        if not self._unconfirmed.lines:
             return None
-        rows = sorted(self._lines[each.item].row for each in self._unconfirmed)
-        latest = max(each.added_at for each in self._unconfirmed)
-        time = datetime.fromtimestamp(latest, ZoneInfo(parsed.options.timezone))
-        times = max(each.times for each in self._unconfirmed)
-        names = abbreviate(map(parsed.label, rows), len(rows))
+        original = self._most_similar(self._unconfirmed.lines)
+        rows = sorted((self._lines[each.item].row, each.quantity) for each in original)
+        labels = (f"{quantity} of {parsed.label(row)}" for row, quantity in rows)
         repeated = (
-            f"The same quantity was already added to {len(rows)} of the"
-            f" {len(self._lines)} items in this file: {names}. That was last done on"
-            f" {time:%Y-%m-%d at %H:%M}."
+            f"{_format_age(min(each.age for each in original))}, a delivery added to"
+            f" {len(rows)} of the {len(self._lines)} items in this file:"
+            f" {abbreviate(labels, len(rows))}."
         )
+        times = self._unconfirmed.times
         reason = (
-            "the same quantity was added within the last day: choose whether this is a"
-            f" new delivery (add_again={times}) or the same one (omit_added=true)"
+            "this item has had a delivery within the last day: choose whether this is a"
+            f" new delivery (add_again={times}) or the same one (same_delivery=true)"
         )
-        rest = "If it is the same delivery, you can add only the rest of the file."
-        return parsed.remark(rows[0], "add_stock", reason), [
+        rest = "If it is the same delivery, you can add only the difference."
+        return parsed.remark(rows[0][0], "add_stock", reason), [
             Notice(repeated, {"add_again": str(times)}),
-            Notice(rest, {"omit_added": "true"}),
+            Notice(rest, {"same_delivery": "true"}),
         ]
+
+
+def _format_age(seconds: int) -> str:
+    for unit, length in ("hours", 3600), ("minutes", 60):
+        if seconds >= 2 * length:
+            return f"{seconds // length} {unit} ago"
+    return "A moment ago"

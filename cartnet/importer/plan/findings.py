@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from itertools import starmap
 from typing import TYPE_CHECKING
 
 from cartnet.importer.fields.notices import Notice, Sample, abbreviate
@@ -22,12 +23,17 @@ class Findings:
         self._rows: dict[Note, Sample[tuple[int, str]]] = defaultdict(Sample)
 
     def add(self, note: Note, row: int, detail: str = "") -> None:
-        self._rows[note].add(row, (row, detail and f" ({detail})"))
+        self._rows[note].add(row, (row, detail))
+
+    def _describe(self, row: int, detail: str) -> str:
+        label = self._parsed.label(row)
+        ends_with_detail = label.endswith(f" {detail})")
+        return f"{label} ({detail})" if detail and not ends_with_detail else label
 
     def notices(self) -> Iterator[Notice]:
         for note, rows in self._rows.items():
             text = note.text.format(items=f"{rows.count} item{'s' * (rows.count > 1)}")
-            names = (self._parsed.label(row) + detail for row, detail in rows.first)
+            names = starmap(self._describe, rows.first)
             options = dict([note.option]) if note.option else {}
             yield Notice(
                 f"{text}: {abbreviate(dict.fromkeys(names), rows.count)}",

@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     from cartnet.base.currencies import Currency
     from cartnet.importer.fields.context import ImportOptions
     from cartnet.importer.plan.delivery import Additions
-    from cartnet.shop.catalogue.deliveries import DeliveredLine
+    from cartnet.shop.catalogue.deliveries import DeliveredLines
 
 _CLASSES_SHOWN: Final = 20
 _JSON_DELIMITERS: Final = b'",[]{}'
@@ -271,11 +271,11 @@ class ImportPlan:
         """Take the groups that the shop's sales and discount codes name."""
         self._comparison.regrouped.warn(set(named_groups))
 
-    def quantities_to_add(self) -> dict[str, int]:
-        """Return the units that the file adds to the stock of each item."""
-        return {} if self._slugs else self._comparison.delivery.quantities
+    def finish_delivery(self) -> list[str]:
+        """Return the items to whose stock the file adds."""
+        return [] if self._slugs else self._comparison.delivery.finish()
 
-    def plan_delivery(self, key: str, delivered: Sequence[DeliveredLine]) -> Additions:
+    def plan_delivery(self, key: str, delivered: DeliveredLines) -> Additions:
         """Return the units to add. See :meth:`Delivery.use` for the arguments."""
         self._comparison.delivery.use(key, delivered)
         return self._comparison.delivery.additions()
@@ -375,6 +375,7 @@ class ImportPlan:
             errors.count,
             tuple(sorted(notices, key=lambda notice: not notice.warning)),
             tuple(outcomes),
+            units_added=delivery.units_added if delivery and not errors.count else 0,
             bad_rows=tuple(skipped.first),
             bad_rows_count=skipped.count,
             preview=self._preview or msgspec.UNSET,

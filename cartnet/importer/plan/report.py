@@ -10,7 +10,13 @@ from typing import Final, Literal
 import msgspec
 
 from cartnet.base.limits import STOCK_MAX
-from cartnet.importer.fields.notices import Column, Notice, Remark, abbreviate
+from cartnet.importer.fields.notices import (
+    CHOOSE_OPTIONS,
+    Column,
+    Notice,
+    Remark,
+    abbreviate,
+)
 from cartnet.importer.fields.preview import Preview
 from cartnet.importer.rows.text import printable, quoted
 
@@ -22,7 +28,7 @@ _LEAD_INS: Final = {
     "update_options": "to update them",
     "signed_stock": "to add such numbers",
     "add_again": "if this is a new delivery",
-    "omit_added": "to do so",
+    "same_delivery": "to do so",
     "content_from_options": "to use them",
     "encoding": "if so",
     "skip_bad_rows": "to do so",
@@ -82,6 +88,7 @@ class Report(msgspec.Struct, frozen=True):
         your own value in place of any ``N`` or ``TITLE``. A notice with ``confirm``
         marks tenfold price changes.
     :ivar items: the first 20 new or changed items.
+    :ivar units_added: the units that a delivery adds to the stock, less any it takes.
     :ivar imported: whether the changes have been applied.
     :ivar bad_rows: the first 1,000 invalid rows, if the user chose to skip them.
         ``bad_rows_count`` is the total.
@@ -107,6 +114,7 @@ class Report(msgspec.Struct, frozen=True):
     imported: bool = False
     bad_rows: tuple[Remark, ...] = ()
     bad_rows_count: int = 0
+    units_added: int = 0
     preview: Preview | msgspec.UnsetType = msgspec.UNSET
 
 
@@ -125,6 +133,8 @@ def format_report(report: Report) -> Iterator[str]:
     }
     if any(counts.values()):
         yield ", ".join(f"{count} {name}" for name, count in counts.items() if count)
+    if report.units_added:
+        yield f"units in stock: {report.units_added:+}"
     items = () if report.imported else report.items
     for item in items:
         sign = "+" if item.change == "added" else " "
@@ -169,6 +179,8 @@ def _sheet_and_reason(remark: Remark) -> tuple[str, str]:
 
 def format_notice(notice: Notice) -> Iterator[str]:
     yield printable(f"WARNING: {notice.text}" if notice.warning else notice.text)
+    if CHOOSE_OPTIONS in notice.text:
+        yield "  for variants, import the file with --columns option=Size+Colour"
     if notice.options:
         options = " ".join(starmap(_format_option, notice.options.items()))
         lead_in = _LEAD_INS.get(next(iter(notice.options)), "to change this")

@@ -8,7 +8,7 @@ from typing import IO, TYPE_CHECKING, Final
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.importer.fields.cells.money import OtherReading
 from cartnet.importer.fields.columns.matrices import explain_matrix
-from cartnet.importer.fields.notices import Notice, abbreviate
+from cartnet.importer.fields.notices import CHOOSE_OPTIONS, Notice, abbreviate
 from cartnet.importer.fields.product_rows import Note, is_certainly_an_item
 from cartnet.importer.fields.tables import (
     Table,
@@ -42,13 +42,9 @@ _NUMBERED: Final = Note(
     " nothing else tells them apart. Remove any duplicates, or give them SKUs",
     is_warning=True,
 )
-_CHOOSE_OPTIONS: Final = (
-    'If they are variants, choose each column in which they differ as "Size or colour"'
-    " (on the command line, --columns option=Size+Colour)."
-)
 _SAME_NAME: Final = Note(
     "Several products have the same name, and are imported separately."
-    f" {_CHOOSE_OPTIONS} Otherwise, add such a column to the name",
+    f" {CHOOSE_OPTIONS} Otherwise, add such a column to the name",
     is_warning=True,
     option=("columns", "name_suffix=TITLE"),
 )
@@ -58,7 +54,7 @@ _SAME_NAME_WITHOUT_SKU: Final = _SAME_NAME._replace(
 )
 _SEPARATED: Final = Note(
     "These rows are not all variants of one product, because their brands differ or a"
-    f" size or colour occurs twice. {_CHOOSE_OPTIONS} Unless you tell them apart, in"
+    f" size or colour occurs twice. {CHOOSE_OPTIONS} Unless you tell them apart, in"
     " this way or by putting their headings before their names, they are imported as"
     " separate products",
     is_warning=True,

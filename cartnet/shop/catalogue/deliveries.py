@@ -1,8 +1,8 @@
 """Adds the units of a delivery to the stock, and remembers them for a day.
 
-Unlike other imports, a delivery does harm if it is repeated. The shop remembers each
-line instead of the whole file, so it also recognises a file that was saved again or
-partly corrected. One log entry checks the lines, adds them and records them.
+Unlike other imports, a delivery does harm if it is repeated. The shop remembers what
+each item got instead of the whole file, so it also recognises a file that was saved
+again or corrected. One log entry checks the lines, adds them and records them.
 """
 
 from __future__ import annotations
@@ -35,21 +35,36 @@ from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.machine import Part
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Collection
 
 DELIVERY_ITEMS_MAX: Final = 1_000
 """The most items whose stock one delivery changes."""
 
 DELIVERY_KEPT_SECONDS: Final = 24 * 3600
-"""The time for which the shop recognises a line of a delivery that it has added."""
+"""The time for which the shop recognises a delivery that it has added."""
+
+_LINES_KEPT: Final = 5
+"""The most deliveries that the shop remembers for one item."""
 
 _ALREADY_ADDED: Final = CommandRejected(
     "conflict",
-    "Some of these quantities were already added within the last day. If this is a new"
-    " delivery, set add_again to the highest times that find_delivered_lines returns.",
+    "Stock was already added to some of these items within the last day. If this is a"
+    " new delivery, set add_again to the times that find_delivered_lines returns.",
     {"reason": "already_added"},
 )
 
+_NOTHING_TO_CORRECT: Final = CommandRejected(
+    "not_found", "This batch has added to none of these items within the last day."
+)
+
+_Items = Annotated[
+    tuple[ItemId, ...],
+    Meta(
+        min_length=1,
+        max_length=DELIVERY_ITEMS_MAX,
+        description=f"a list of 1 to {DELIVERY_ITEMS_MAX} item ids",
+    ),
+]
 _Quantities = Annotated[
     dict[ItemId, QuantityChange],
     Meta(
@@ -61,38 +76,54 @@ _Quantities = Annotated[
 ]
 
 
-@stored("delivered_lines", "line")
-class DeliveredLineRow(msgspec.Struct, frozen=True, gc=False):
-    """The stored form of a :class:`DeliveredLine` (format version 15).
+class _Line(msgspec.Struct, frozen=True, array_like=True):
+    """The stored form of a :class:`DeliveredLine`."""
 
-    :ivar line: The quantity, a space and the item's id.
+    batch: str
+    quantity: int
+    added: int
+    added_at: int
+
+
+@stored("delivered_items", "item")
+class DeliveredItemRow(msgspec.Struct, frozen=True, gc=False):
+    """An item's latest deliveries (format version 15).
+
+    :ivar history: A JSON list of :class:`_Line`, with the latest first.
+    :ivar times: The value of ``add_again`` that allows a further delivery.
+    :ivar added_at: The time of the latest line.
     """
 
-    line: str
     item: str
-    batch: str
+    history: str
     times: int
     added_at: int
 
 
 class DeliveredLine(msgspec.Struct, frozen=True):
-    """The latest delivery that added the requested quantity to an item.
+    """The units that one delivery has added to one item.
 
     :ivar batch: The id of that delivery.
-    :ivar times: The value of ``add_again`` that adds the quantity once more.
-    :ivar added_at: The time of that delivery, in Unix seconds.
+    :ivar added: The change of the stock. It is ``quantity``, unless the stock ran out.
+    :ivar age: The seconds since that delivery was added or corrected.
     """
 
     item: str
     batch: str
-    times: int
-    added_at: int
+    quantity: int
+    added: int
+    age: int
 
 
 class DeliveredLines(msgspec.Struct, frozen=True):
-    """Those of the requested lines that were added within the last day."""
+    """The last day's deliveries of some items.
 
-    lines: tuple[DeliveredLine, ...]
+    :ivar lines: At most five for each item, with its latest first.
+    :ivar times: The value of ``add_again`` that allows a further delivery of the items.
+    """
+
+    lines: tuple[DeliveredLine, ...] = ()
+    times: int = 0
 
 
 class AddDelivery(KeyedCommand, frozen=True, tag="add_delivery"):
@@ -108,32 +139,43 @@ class AddDelivery(KeyedCommand, frozen=True, tag="add_delivery"):
     batch: str
     quantities: dict[str, int]
     add_again: int = 0
+    correct: bool = False
     by: str | None = None
 
 
-def _line(item: str, quantity: int) -> str:
-    return f"{quantity} {item}"
-
-
 def _recent_rows(
-    tables: Tables, now: int, quantities: Mapping[str, int]
-) -> list[DeliveredLineRow]:
-    lines = [_line(item, quantity) for item, quantity in quantities.items()]
-    tables.load(DeliveredLineRow, lines)
-    rows = (tables.get(DeliveredLineRow, line) for line in lines)
-    return [row for row in rows if row and row.added_at > now - DELIVERY_KEPT_SECONDS]
+    tables: Tables, now: int, items: Collection[str]
+) -> dict[str, DeliveredItemRow]:
+    tables.load(DeliveredItemRow, list(items))
+    rows = (tables.get(DeliveredItemRow, item) for item in items)
+    oldest = now - DELIVERY_KEPT_SECONDS
+    return {row.item: row for row in rows if row and row.added_at > oldest}
 
 
-def find(tables: Tables, now: int, quantities: Mapping[str, int]) -> DeliveredLines:
-    """Return those of the lines that were added within the last day."""
-    return DeliveredLines(
-        tuple(
-            DeliveredLine(
-                row.item, row.batch, row.times, group.to_wall_time(tables, row.added_at)
-            )
-            for row in _recent_rows(tables, group.time_at(tables, now), quantities)
+def _recent_lines(row: DeliveredItemRow | None, now: int) -> list[_Line]:
+    lines = msgspec.json.decode(row.history, type=list[_Line]) if row else []
+    return [line for line in lines if line.added_at > now - DELIVERY_KEPT_SECONDS]
+
+
+def find(tables: Tables, now: int, items: Collection[str]) -> DeliveredLines:
+    """Return the last day's deliveries of some items."""
+    now = group.time_at(tables, now)
+    rows = _recent_rows(tables, now, items).values()
+    lines = tuple(
+        DeliveredLine(
+            row.item, line.batch, line.quantity, line.added, max(now - line.added_at, 0)
         )
+        for row in rows
+        for line in _recent_lines(row, now)
     )
+    return DeliveredLines(lines, max((row.times for row in rows), default=0))
+
+
+def units_to_add(quantity: int, earlier: _Line | DeliveredLine | None) -> int:
+    """Return the change of stock for a quantity, which may correct an earlier line."""
+    if earlier is None:
+        return quantity
+    return 0 if quantity == earlier.quantity else quantity - earlier.added
 
 
 def _add(
@@ -141,42 +183,55 @@ def _add(
 ) -> CommandRejected | None:
     quantities = dict(sorted(command.quantities.items()))
     recent = _recent_rows(tables, now, quantities)
-    has_new_lines = len(recent) < len(quantities)
-    if not has_new_lines and any(row.batch == command.batch for row in recent):
+    lines = {item: _recent_lines(recent.get(item), now) for item in quantities}
+    own = {
+        item: line
+        for item in quantities
+        for line in lines[item]
+        if line.batch == command.batch
+    }
+    if {item: line.quantity for item, line in own.items()} == quantities:
         return None
-    times = max((row.times for row in recent), default=0)
-    if times > command.add_again:
-        return _ALREADY_ADDED
+    if command.correct and not own:
+        return _NOTHING_TO_CORRECT
+    times = max((row.times for row in recent.values()), default=0)
+    if not command.correct:
+        if times > command.add_again:
+            return _ALREADY_ADDED
+        # Every item gets more than ``add_again``, so that a consent is used only once.
+        own, times = {}, command.add_again + 1
     rows = {row.item: row for row in view.get_many(tables, list(quantities))}
     for item in quantities:
         if item not in rows:
             message = f"There is no item {item}. It may have been removed."
             return CommandRejected("not_found", message, {"item": item})
-    _forget_old_lines(tables, now)
-    # Every line gets more than ``add_again``, so that one consent is used only once.
-    times = command.add_again + 1
+    _forget_old_rows(tables, now)
     for item, quantity in quantities.items():
-        stock = min(max(rows[item].stock + quantity, 0), STOCK_MAX)
+        earlier, before = own.get(item), rows[item].stock
+        stock = min(max(before + units_to_add(quantity, earlier), 0), STOCK_MAX)
         present = catalogue.to_response(rows[item], None)
         catalogue.set_stock(tables, index, present, stock)
-        line = _line(item, quantity)
-        tables.put(DeliveredLineRow(line, item, command.batch, times, now))
+        added = (earlier.added if earlier else 0) + stock - before
+        others = [line for line in lines[item] if line.batch != command.batch]
+        kept = [_Line(command.batch, quantity, added, now), *others][:_LINES_KEPT]
+        encoded = msgspec.json.encode(kept).decode()
+        tables.put(DeliveredItemRow(item, encoded, times, now))
     return None
 
 
-def _forget_old_lines(tables: Tables, now: int) -> None:
-    """Delete as many expired lines as one delivery can add."""
-    condition = "added_at <= ? ORDER BY line LIMIT ?"
+def _forget_old_rows(tables: Tables, now: int) -> None:
+    """Delete as many expired rows as one delivery can add."""
+    condition = "added_at <= ? ORDER BY item LIMIT ?"
     oldest = now - DELIVERY_KEPT_SECONDS
-    for row in tables.select(DeliveredLineRow, condition, oldest, DELIVERY_ITEMS_MAX):
+    for row in tables.select(DeliveredItemRow, condition, oldest, DELIVERY_ITEMS_MAX):
         tables.remove(row)
 
 
-INVENTORY: Final = Part((DeliveredLineRow,), (_add,))
+INVENTORY: Final = Part((DeliveredItemRow,), (_add,))
 
 
 class FindDeliveredLinesArgs(Arguments, frozen=True):
-    quantities: _Quantities
+    items: _Items
 
 
 class AddDeliveryArgs(Arguments, frozen=True):
@@ -184,13 +239,16 @@ class AddDeliveryArgs(Arguments, frozen=True):
 
     :ivar batch: An id of your choice. Repeating the call with it changes nothing.
     :ivar quantities: A negative number takes units out of stock, down to 0.
-    :ivar add_again: To add lines once more, the highest ``times`` that
-        ``find_delivered_lines`` returns for them.
+    :ivar add_again: For a further delivery of an item within a day, the ``times`` that
+        ``find_delivered_lines`` returns for this delivery's items.
+    :ivar correct: Whether the quantities replace those that ``batch`` has added within
+        the last day. Each item then gets only the difference.
     """
 
     batch: Logged[Batch]
     quantities: _Quantities
     add_again: Stock = 0
+    correct: bool = False
     by: Trusted[SingleLine] | None = None
 
 
@@ -198,8 +256,7 @@ FIND_DELIVERED_LINES: Final = Call(
     "find_delivered_lines",
     FindDeliveredLinesArgs,
     "staff",
-    "Find the items to which a delivery has added the same quantity within the last"
-    " day",
+    "Find what deliveries have added to some items within the last day",
     DeliveredLines,
     http="POST /deliveries/find",
     right="catalogue",
@@ -213,7 +270,7 @@ ADD_DELIVERY: Final = Call(
     AddDeliveryArgs,
     "staff",
     "Add units to the stock of several items atomically. It fails with `conflict` if"
-    " another delivery has added the same quantity to one of them within the last day",
+    " one of them has had another delivery within the last day",
     http="POST /deliveries",
     errors=("not_found", "conflict"),
     right="catalogue",

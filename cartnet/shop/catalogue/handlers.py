@@ -229,9 +229,9 @@ class CatalogueHandlers(Listener):
     async def _find_delivered_lines(
         self, context: RequestContext[deliveries.FindDeliveredLinesArgs]
     ) -> deliveries.DeliveredLines:
-        now, quantities = self._dispatcher.store.now(), context.args.quantities
+        now, items = self._dispatcher.store.now(), context.args.items
         return await self._dispatcher.read_linearizable(
-            context, lambda tables: deliveries.find(tables, now, quantities)
+            context, lambda tables: deliveries.find(tables, now, items)
         )
 
     async def _get_import(

@@ -205,13 +205,13 @@ def add_parser(commands: Subparsers) -> None:
         type=integer_between(0, STOCK_MAX),
         default=0,
         metavar="N",
-        help="add a delivery although it was added within the last day; the refusal"
-        " gives N, which works only once",
+        help="add a delivery although its items had one within the last day; the"
+        " refusal gives N, which works only once",
     )
     repeated.add_argument(
-        "--omit-added",
+        "--same-delivery",
         action="store_true",
-        help="leave out the quantities that were added within the last day",
+        help="add only the difference to a delivery of the last day",
     )
     parser.add_argument(
         "--all-cells",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import count
 from typing import TYPE_CHECKING, Final, override
 
 from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadClient
@@ -48,6 +49,7 @@ class InventoryOperator(WorkloadClient):
         self._stock = profile.stock
         self._bulk_edits = profile.bulk_edits
         self._deliveries = profile.deliveries
+        self._consents = count(1)
         self._password = profile.operator_password
         self._sale = (sale_item, profile.sale) if sale_item is not None else None
 
@@ -128,8 +130,13 @@ class InventoryOperator(WorkloadClient):
         self.tally.reached["a bulk edit was refused"] += done.outcome == "refused"
 
     async def _deliver(self, item: str, quantity: int) -> None:
-        """Add a delivery, which is refused if it repeats an earlier one."""
-        args = {"batch": self.new_key(), "quantities": {item: quantity}}
+        """Add a delivery. One of a single unit lacks the consent to follow another."""
+        add_again = next(self._consents) if quantity > 1 else 0
+        args = {
+            "batch": self.new_key(),
+            "quantities": {item: quantity},
+            "add_again": add_again,
+        }
         done = await self.call(NAME, "add_delivery", args)
         self.tally.reached["a delivery was added"] += done.outcome == "ok"
 

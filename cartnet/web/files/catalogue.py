@@ -79,7 +79,7 @@ PARAMETERS: Final = (
     "content_from_options",
     "signed_stock",
     "add_again",
-    "omit_added",
+    "same_delivery",
 )
 _REPEATABLE: Final = frozenset(
     ("sheet", "header_row", "columns", "omit_rows", "correct")
@@ -331,7 +331,7 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         content_from_options=_parse_flag(query, "content_from_options"),
         signed_stock=signed,
         add_again=_parse_count(query, "add_again") or 0,
-        omit_added=_parse_flag(query, "omit_added"),
+        same_delivery=_parse_flag(query, "same_delivery"),
         preview=_parse_flag(query, "preview"),
     )
     try:

@@ -241,13 +241,14 @@ FILE_ROUTES: Final = (
                 "type": "integer",
                 "minimum": 0,
                 "maximum": STOCK_MAX,
-                "description": "add a delivery although it was added within the last"
-                " day. A notice of the refusal gives the value, which works only once",
+                "description": "add a delivery although its items had one within the"
+                " last day. A notice of the refusal gives the value, which works only"
+                " once",
             },
-            "omit_added": {
+            "same_delivery": {
                 **_FLAG,
-                "description": "leave out the quantities that were added within the"
-                " last day",
+                "description": "add only the difference to the last day's delivery"
+                " that the file resembles most",
             },
             "skip_bad_rows": {
                 **_FLAG,

@@ -41,12 +41,30 @@ def test_a_colleague_is_asked_before_a_delivery_is_added_again(browsers, shop):
     assert shop.stock(item) == 29
 
 
+def test_a_corrected_delivery_adds_only_the_difference(browsers, shop):
+    item = shop.put_item("KENYA", "Kenya", stock=20)
+    first = {"batch": item, "quantities": {item: 5}}
+    shop.operator.call("add_delivery", first)
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU,Add stock\n{item},7\n")
+    expect(page.get_by_text("A moment ago, a delivery added")).to_be_visible()
+
+    click(page, "Same delivery: add only the difference")
+    expect(page.get_by_text("25 → 27")).to_be_visible()
+    expect(page.get_by_text("The first product is Kenya.")).to_be_visible()
+    expect(page.get_by_label("Remove products")).to_have_count(0)
+    import_one_item(page)
+    expect(page.get_by_text("2 units added to the stock")).to_be_visible()
+    assert shop.stock(item) == 27
+
+
 def test_the_page_asks_what_a_plus_sign_means(browsers, shop):
     item = shop.put_item("TIN", "Tin", stock=5)
     page = open_page(browsers, shop, "import", width=390)
     choose(page, f"SKU;Stock\n{item};+12\n")
     expect(page.get_by_text("What does a stock such as +12 mean?")).to_be_visible()
     expect(page.get_by_role("button", name="Import 1 item")).to_have_count(0)
+    expect(page.get_by_text("5 → 12")).to_have_count(0)
 
     click(page, "Set the stock to 12")
     expect(page.get_by_text("5 → 12")).to_be_visible()

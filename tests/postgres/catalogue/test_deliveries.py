@@ -14,8 +14,9 @@ from tests.postgres.two_processes import (
 
 
 class RaceTests(TwoProcessTestCase):
-    async def deliver(self, process, batch):
-        command = AddDelivery(None, None, batch, {"A": 12, "B": 3}, by="operator")
+    async def deliver(self, process, batch, units=12, **options):
+        quantities = {"A": units, "B": 3}
+        command = AddDelivery(None, None, batch, quantities, by="operator", **options)
         result = await self.processes[process].groups["it"].propose(command)
         is_refused = isinstance(result, CommandRejected)
         return result.details["reason"] if is_refused else "ok"
@@ -31,6 +32,17 @@ class RaceTests(TwoProcessTestCase):
         results = await concurrently([*deliveries, *checkouts])
         assert sorted(results[:4]) == ["already_added"] * 3 + ["ok"]
         assert await self.stock() == 100 + 12 - 6
+
+    async def test_a_correction_is_added_once(self):
+        await self.open()
+        await self.deliver(0, "batch")
+        corrections = [
+            self.deliver(at % 2, "batch", 14, correct=True) for at in range(4)
+        ]
+        assert (await concurrently(corrections), await self.stock()) == (
+            ["ok"] * 4,
+            114,
+        )
 
     async def test_retries_of_one_batch_all_succeed(self):
         await self.open()

@@ -77,7 +77,7 @@ BODIES: dict[str, Any] = {
     "remove_redirect": {"source": "/a"},
     "record_last_imports": {"items": [{"item": "A", "stock": 1}]},
     "add_delivery": {"batch": "b", "quantities": {"A": 1}},
-    "find_delivered_lines": {"quantities": {"A": 1}},
+    "find_delivered_lines": {"items": ["A"]},
     "find_picture_copies": {"urls": ["https://a.example/a"]},
     "use_picture_copy": {
         "url": "https://a.example/a",

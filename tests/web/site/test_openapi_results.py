@@ -136,7 +136,7 @@ def edit_catalogue(call: Client, shop: Bookshop) -> None:
     call("record_last_imports", items=[{"item": "pen", "price": 300, "stock": 1}])
     call("find_last_imports", ids=["pen"])
     call("add_delivery", batch="b", quantities={"pen": 1})
-    call("find_delivered_lines", quantities={"pen": 1})
+    call("find_delivered_lines", items=["pen"])
     call("put_sale", sale="spring", percent="10")
     shop.run(1)
 

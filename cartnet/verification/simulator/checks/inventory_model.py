@@ -165,7 +165,7 @@ class InventoryModel(LogModel):
         self.tokens: dict[str, TokenModel] = {}
         self.accounts: dict[str, tuple[str, str | None]] = {}
         self.keys: dict[str, str] = {}
-        self._delivered_at: dict[tuple[str, int], int] = {}
+        self._deliveries: dict[str, tuple[int, int]] = {}
         self._initialised = False
         self._refused: set[OrderKey] = set()
         self._finished: dict[str, int] = defaultdict(int)
@@ -325,7 +325,7 @@ class InventoryModel(LogModel):
                 if self._may_change(command["session"]):
                     self._change_job(kind, command)
             case "add_delivery":
-                self._deliver(command["quantities"])
+                self._deliver(command["quantities"], command.get("add_again", 0))
             case "continue_import":
                 self.imports.step(self.outcome.cursor, self.time)
             case "set_stock":
@@ -333,13 +333,16 @@ class InventoryModel(LogModel):
             case _:
                 self._change_once(index, kind, command)
 
-    def _deliver(self, quantities: dict[str, int]) -> None:
-        """Add a delivery, unless it repeats one. No client consents to that."""
-        oldest = self.time - DAY_SECONDS
-        times = (self._delivered_at.get(line, oldest) for line in quantities.items())
-        if max(times) <= oldest and (table := delivered(self.table, quantities)):
+    def _deliver(self, quantities: dict[str, int], add_again: int) -> None:
+        """Add a delivery, unless it lacks a consent. No client corrects one."""
+        earlier = (self._deliveries.get(item, (0, 0)) for item in quantities)
+        if any(
+            times > add_again and at > self.time - DAY_SECONDS for times, at in earlier
+        ):
+            return
+        if table := delivered(self.table, quantities):
             self.table = table
-            self._delivered_at |= dict.fromkeys(quantities.items(), self.time)
+            self._deliveries |= dict.fromkeys(quantities, (add_again + 1, self.time))
 
     def _change_terms(self, kind: str, command: dict[str, Any]) -> None:
         if command["key"] in self.keys:

@@ -61,7 +61,7 @@ const OFFERED_OPTIONS = {
   ],
   content_from_options: [
     "Use the options' amounts as the net content",
-    "Products without a net content will show a price per kilogram or litre.",
+    "The shop will then show a price per kilogram or litre. Existing net contents are kept.",
   ],
   ignore_tax: ["Ignore the file's tax", null],
   update_options: [
@@ -194,8 +194,8 @@ export class ImportPage {
 
   /** The choices that decide which cells are imported, as text. */
   get #chosenLayout() {
-    const { all_cells: allCells, signed_stock: signed, omit_added: omitsAdded } = this.#options;
-    return String([this.#layout.parameters(), allCells, signed, omitsAdded]);
+    const { all_cells: allCells, signed_stock: signed, same_delivery: isSame } = this.#options;
+    return String([this.#layout.parameters(), allCells, signed, isSame]);
   }
 
   /** Add options to those that the user has already chosen, and preview the result. */
@@ -343,7 +343,7 @@ export class ImportPage {
           this.#keepStockField(report),
           this.#signedStockField(),
           this.#offeredFields(report),
-          report.source !== "WordPress" && this.#replaceField(removed),
+          this.#replaceField(report),
           this.#confirmationField(report),
           errorCount > 0 || question
             ? h("p", { class: "muted" }, request ?? "Deal with the errors above to continue.")
@@ -351,7 +351,7 @@ export class ImportPage {
               ? this.importButton
               : h("p", {}, noChanges),
         ),
-        h("div", {}, itemsTable(report), skippedList(report)),
+        h("div", {}, !question && itemsTable(report), skippedList(report)),
       ),
     );
     // A button that applies an option disappears, so its place in the page takes the focus.
@@ -395,6 +395,11 @@ export class ImportPage {
     );
   }
 
+  #addsStock(columns) {
+    const hasAdditions = columns.some(({ field }) => field === "add_stock");
+    return hasAdditions || this.#options.signed_stock === "add";
+  }
+
   /** Create the checkbox that keeps the current stock, if the file would overwrite it. */
   #keepStockField({ columns, changed, unchanged, source }) {
     const kept = this.#layout.keepsStock;
@@ -403,9 +408,8 @@ export class ImportPage {
       this.#layout.chosenSheets.every(({ titles }) => titles.includes("export_digest"));
     const usesOnlyChanges =
       this.#options.all_cells !== "true" && ![null, "cartnet", "a product feed"].includes(source);
-    const fields = columns.map(({ field }) => field);
-    const addsStock = fields.includes("add_stock") || this.#options.signed_stock === "add";
-    const overwrites = changed > 0 && fields.includes("stock") && !addsStock;
+    const hasStock = columns.some(({ field }) => field === "stock");
+    const overwrites = changed > 0 && hasStock && !this.#addsStock(columns);
     if (!(overwrites || (kept && changed + unchanged > 0))) return null;
     const onchange = (checked) => {
       this.#layout.keepStock(checked);
@@ -457,7 +461,10 @@ export class ImportPage {
     return this.#confirmation && h("label", { class: "check" }, this.#confirmation, label);
   }
 
-  #replaceField(removed) {
+  /** Create the checkbox that removes other products. A delivery never lists all of them. */
+  #replaceField({ columns, removed, source }) {
+    const isPartial = source === "WordPress" || this.#addsStock(columns);
+    if (isPartial && this.#options.replace !== "true") return null;
     const replace = h("input", {
       type: "checkbox",
       id: "import-replace",

@@ -42,8 +42,8 @@ const STOCK_QUESTIONS = {
     request: "Choose whether this is a new delivery.",
     title: "Is this a new delivery?",
     answers: (times) => [
-      ["New delivery: add everything", { add_again: times, omit_added: "false" }],
-      ["Same delivery: add only the rest", { add_again: "0", omit_added: "true" }],
+      ["New delivery: add everything", { add_again: times, same_delivery: "false" }],
+      ["Same delivery: add only the difference", { add_again: "0", same_delivery: "true" }],
     ],
   },
   signed_stock: {
@@ -245,7 +245,7 @@ export function importNotices({ notices }, preview) {
   const shown = notices
     .filter(({ options = {} }) => !(options.stock || options.skip_bad_rows || options.keep_repeats))
     .filter(
-      ({ options = {} }) => !(options.signed_stock || options.add_again || options.omit_added),
+      ({ options = {} }) => !(options.signed_stock || options.add_again || options.same_delivery),
     )
     .filter((notice) => !isUnitAnswer(notice));
   const decisions = shown.filter(({ warning }) => !warning);
@@ -402,13 +402,13 @@ export function shorten(text, length) {
 }
 
 /** Describe the first item of a report, which shows at a glance whether the columns are right. */
-export function firstItem({ items: [item] }) {
+export function firstItem({ items: [item], columns }) {
   if (!item) return null;
   const price = formatMoney(parseAmount(item.price, decimals));
   return [
     " The first product is ",
     h("bdi", {}, shorten(item.name, NAME_CHARACTERS_MAX)),
-    ` at ${price}.`,
+    columns.some(({ field }) => field === "price") ? ` at ${price}.` : ".",
   ];
 }
 

@@ -21,12 +21,14 @@ const button = (label, onclick) => h("button", { type: "button", class: "button"
  * @param onAnother lets the owner choose another file
  */
 export function importResult(report, sheets, onMore, onAnother) {
-  const { added, changed, removed } = report;
+  const { added, changed, removed, units_added: units } = report;
   const viewLink = h("a", { class: "button primary", href: "#items" }, "View products");
   const parts = [
     `${formatInteger(added)} new`,
     `${formatInteger(changed)} changed`,
     removed && `${formatInteger(removed)} removed`,
+    units > 0 && `${plural(units, "unit")} added to the stock`,
+    units < 0 && `${plural(-units, "unit")} taken out of stock`,
   ];
   return [
     h(
