@@ -12,8 +12,12 @@ from cartnet.base.categories import (
     category_url,
     parse_category_url,
 )
+from cartnet.shop.pages.calls import LIST_PAGES
+from cartnet.shop.redirects.calls import FIND_REDIRECT
+from cartnet.shop.redirects.paths import path_of
 from cartnet.shop.search.calls import LIST_CATEGORIES
 from cartnet.shop.settings.entries import MenuLink
+from cartnet.web.pages.urls import page_url
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -48,19 +52,21 @@ class MenuEntry:
 
 
 async def read_menu(shop: Settings, catalogue: CatalogueReader) -> list[MenuEntry]:
-    """Return the menu's entries, without the links to empty categories.
+    """Return the menu's entries, without links to empty categories or missing pages.
 
-    The saved menu keeps such a link, so it returns with the category's products. If a
-    category cannot be looked up quickly, its link stays, without subcategories.
+    The saved menu keeps such a link, so it returns with the category's products. If its
+    target cannot be looked up quickly, a link stays, without subcategories.
     """
-    paths = [parse_category_url(link.path)[0] for link in shop.menu]
+    missing = await _find_missing_pages(shop, catalogue)
+    links = [link for link in shop.menu if path_of(link.path) not in missing]
+    paths = [parse_category_url(link.path)[0] for link in links]
     parents = dict.fromkeys(_parent_of(path) for path in paths if path)
     listed = {
         parent: await catalogue.read_extra(LIST_CATEGORIES(parent=parent))
         for parent in parents
     }
     entries = []
-    for link, path in zip(shop.menu, paths, strict=True):
+    for link, path in zip(links, paths, strict=True):
         siblings = listed[_parent_of(path)] if path else None
         if siblings is None:
             entries.append(MenuEntry(link))
@@ -72,6 +78,26 @@ async def read_menu(shop: Settings, catalogue: CatalogueReader) -> list[MenuEntr
         elif category:
             entries.append(MenuEntry(link))
     return entries
+
+
+async def _find_missing_pages(shop: Settings, catalogue: CatalogueReader) -> list[str]:
+    """Return the menu's addresses of pages that neither exist nor redirect.
+
+    The footer's pages are assumed to exist, so that a usual menu needs no call.
+    """
+    in_footer = {page.url for page in shop.pages}
+    paths = dict.fromkeys(path_of(link.path) for link in shop.menu)
+    doubtful = [p for p in paths if p.startswith(page_url("")) and p not in in_footer]
+    listed = await catalogue.read_extra(LIST_PAGES()) if doubtful else None
+    if listed is None:
+        return []
+    stored = {page_url(page.slug) for page in listed.pages}
+    return [
+        path
+        for path in doubtful
+        if path not in stored
+        and await catalogue.read_extra(FIND_REDIRECT(path=path)) is None
+    ]
 
 
 def _parent_of(path: str) -> str:

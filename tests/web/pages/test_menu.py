@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from cartnet.shop.redirects.routes import REDIRECT_DELAY_SECONDS_MAX
 from cartnet.shop.search.calls import CATEGORIES_PER_PAGE_MAX
 from tests.web.pages.shop_fixture import PagesTestCase
 
@@ -41,6 +42,23 @@ class MenuTests(PagesTestCase):
         self.call("change_item", item="cup", category="Kitchen > Cups & mugs")
         self.call("change_item", item="lamp", hidden=True)
         self.assert_menu("Cups", "Offers")
+
+    def test_link_to_a_missing_page_is_left_out_unless_it_redirects(self) -> None:
+        self.put("cup")
+        self.save_menu([{"label": "Us", "path": "/pages/about#team"}, MENU[2]])
+        self.assert_menu("Offers")
+
+        self.call("put_page", slug="about", title="Us", text="Hi")
+        self.assertIn("Us", self.page("/").texts("nav[@class='menu menu-bar']//a"))
+
+        self.call("remove_page", slug="about")
+        self.assert_menu("Offers")
+
+        self.call(
+            "put_redirects", redirects=[{"source": "/pages/about", "target": "/"}]
+        )
+        self.console.clock.advance(REDIRECT_DELAY_SECONDS_MAX)
+        self.assertIn("Us", self.page("/").texts("nav[@class='menu menu-bar']//a"))
 
     def test_category_leads_to_the_subcategories_that_are_left_out(self) -> None:
         self.put("cup")
