@@ -38,7 +38,7 @@ class Cause:
 
 REUSED_KEY: Final = Cause(
     "add_to_cart set_quantity remove_from_cart merge_cart change_app remove_item"
-    " put_webhook remove_webhook remove_tax_table remove_discount put_page remove_page"
+    " put_webhook remove_webhook remove_tax_table remove_discount"
     " put_redirects remove_redirect clear_redirects create_trial_link",
     "shop.machines.idempotency:CONFLICT",
     "The idempotency key was used with another call or other arguments",
@@ -687,6 +687,11 @@ CAUSES: Final = (
         "shop.settings.rules:version_conflict",
         "`expected_version` is not the settings' version, which is in"
         " `details.version`",
+    ),
+    Cause(
+        "put_page remove_page",
+        "shop.pages.rules:CHANGED",
+        "`expected_version` is not the page's version",
     ),
     Cause(
         "stage_tax_rates",

@@ -6,11 +6,12 @@ from typing import Annotated, Final, cast
 
 from msgspec import Meta
 
+from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.annotations import Logged, Omittable, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import SingleLine
+from cartnet.shop.api.field_types import SingleLine, Total
 from cartnet.shop.pages import rules
 from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.pages.results import ContentPage, PageList, PagePreview
@@ -52,14 +53,28 @@ class PreviewPage(Arguments, frozen=True):
 
 
 class PutPageArgs(Arguments, frozen=True):
+    """The arguments of ``put_page``.
+
+    :ivar expected_version: The ``version`` from ``get_page``, or 0 for a new page. If
+        somebody has changed the page since then, the call fails with ``conflict``.
+    """
+
     slug: Logged[Slug]
     title: SingleLine
     text: Markdown
+    expected_version: Annotated[Total | None, Omittable(versions.V15)] = None
     by: Trusted[SingleLine] | None = None
 
 
 class RemovePageArgs(Arguments, frozen=True):
+    """The arguments of ``remove_page``.
+
+    :ivar expected_version: The ``version`` from ``get_page``. If somebody has changed
+        the page since then, the call fails with ``conflict``.
+    """
+
     slug: Logged[Slug]
+    expected_version: Annotated[Total | None, Omittable(versions.V15)] = None
     by: Trusted[SingleLine] | None = None
 
 
@@ -86,7 +101,7 @@ GET_PAGE: Final = Call(
     is_read=True,
     is_large=True,
     group="inventory",
-    # The balancer adds the HTML.
+    # The balancer adds the HTML and the version.
     query=lambda tables, args: cast("ContentPage", rules.get(tables, args.slug)),
 )
 

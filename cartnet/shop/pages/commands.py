@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from hashlib import sha256
-from typing import Any, override
+from typing import Annotated, Any, override
 
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 
@@ -20,6 +22,7 @@ class PutPage(KeyedCommand, frozen=True, tag="put_page"):
     title: str
     text: str
     by: str | None = None
+    expected_version: Annotated[int | None, Since(versions.V15)] = None
 
     @override
     def key_arguments(self) -> list[Any]:
@@ -39,3 +42,4 @@ class RemovePage(KeyedCommand, frozen=True, tag="remove_page"):
 
     slug: str
     by: str | None = None
+    expected_version: Annotated[int | None, Since(versions.V15)] = None

@@ -24,10 +24,13 @@ class ContentPage(PageSummary, frozen=True, omit_defaults=True):
 
     :ivar text: The content in Markdown.
     :ivar html: The content as HTML, which is safe to embed below an ``h1``.
+    :ivar version: A number that changes with the title or the text. A later version
+        need not have a higher number.
     """
 
     text: str
     html: str
+    version: int = 0
     stale: bool = False
 
 

@@ -10,7 +10,7 @@ import msgspec
 from cartnet.base.timeouts import limit_threads, observe
 from cartnet.shop.pages import calls
 from cartnet.shop.pages.results import ContentPage, PagePreview
-from cartnet.shop.pages.rules import OWN_PAGES_MAX
+from cartnet.shop.pages.rules import OWN_PAGES_MAX, compute_version
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment
@@ -51,6 +51,7 @@ class PageRoutes:
     async def _get(self, context: RequestContext[calls.GetPage]) -> ContentPage:
         page = msgspec.json.decode(await self._routes.forward_to_inventory(context))
         page["html"] = await self._pages.render(page["text"])
+        page["version"] = compute_version(page["title"], page["text"])
         return msgspec.convert(page, ContentPage)
 
     async def _preview(self, context: RequestContext[calls.PreviewPage]) -> PagePreview:

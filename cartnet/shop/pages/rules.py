@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashlib import sha256
 from typing import TYPE_CHECKING, Final
 
 from cartnet.shop.machines.stored_rejections import stored_rejection
@@ -20,6 +21,24 @@ UNKNOWN: Final = stored_rejection("not_found", "There is no such page.")
 TOO_MANY: Final = stored_rejection(
     "too_large", f"There can be at most {OWN_PAGES_MAX} pages. Remove one first."
 )
+CHANGED: Final = stored_rejection(
+    "conflict", "The page has changed since you read it. Read it again, and retry."
+)
+
+
+def compute_version(title: str, text: str) -> int:
+    """Return a page's version: a positive hash that JavaScript's numbers can hold.
+
+    Unlike a counter, it also reveals a write by an older release, and never stands for
+    another text after a restore, or after the page was removed and written again.
+    """
+    return 1 + int.from_bytes(sha256(f"{title}\n{text}".encode()).digest()[:6])
+
+
+def _has_changed(row: PageRow | None, expected_version: int | None) -> bool:
+    if expected_version is None:
+        return False
+    return expected_version != (compute_version(row.title, row.text) if row else 0)
 
 
 def get(tables: Tables, slug: str) -> PageRow:
@@ -36,8 +55,10 @@ def list_all(tables: Tables) -> PageList:
 
 def put(tables: Tables, command: PutPage) -> CommandRejected | None:
     """Create or replace a page, or return the reason for rejecting the command."""
-    is_new = tables.get(PageRow, command.slug) is None
-    if is_new and len(list_all(tables).pages) >= OWN_PAGES_MAX:
+    row = tables.get(PageRow, command.slug)
+    if _has_changed(row, command.expected_version):
+        return CHANGED
+    if row is None and len(list_all(tables).pages) >= OWN_PAGES_MAX:
         return TOO_MANY
     tables.put(PageRow(command.slug, command.title, command.text))
     return None
@@ -48,5 +69,7 @@ def remove(tables: Tables, command: RemovePage) -> CommandRejected | None:
     row = tables.get(PageRow, command.slug)
     if row is None:
         return UNKNOWN
+    if _has_changed(row, command.expected_version):
+        return CHANGED
     tables.remove(row)
     return None

@@ -209,6 +209,8 @@ class TermsAndRefundTests(TwoProcessTestCase):
 
         self.assertEqual(await race(save(GERMAN_SHOP)), ["conflict"] * 7)
         self.assertEqual(await race(put_code()), [])
+        new_page = PutPage(None, None, "a", "A", "", expected_version=0)
+        self.assertEqual(await race(new_page), ["conflict"] * 7)
         self.assertEqual(await race(PutPage(None, None, "a", "A", "§ 1")), [])
         self.assertEqual(len((await self.inventory.read(pages.list_all)).pages), 1)
         self.assertEqual(await race(RemovePage(None, None, "a")), ["not_found"] * 7)

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 import pytest
 from twisted.internet.defer import Deferred, succeed
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.pages.calls import GET_PAGE, PAGE_CHARACTERS_MAX
 from cartnet.shop.pages.commands import PutPage, RemovePage
@@ -36,6 +37,45 @@ def test_anyone_reads_what_staff_write(market):
     with pytest.raises(ApiError) as raised:
         market.ask("get_page", None, slug="terms")
     assert raised.value.code == "not_found"
+
+
+def test_change_of_an_outdated_page_is_refused(market):
+    def put(version, key=None, **changes):
+        page = {"slug": "terms", "title": "T", "text": "a", "expected_version": version}
+        market.ask("put_page", market.operator, key=key, **page | changes)
+        return market.ask("get_page", None, slug="terms")["version"]
+
+    def remove(version):
+        market.ask(
+            "remove_page", market.operator, slug="terms", expected_version=version
+        )
+
+    def assert_refused(change, version):
+        with pytest.raises(ApiError) as raised:
+            change(version)
+        assert raised.value.code == "conflict"
+
+    first = put(0, "retried")
+    second = put(first, text="b")
+    third = put(second, text="b", title="U")
+    assert put(0, "retried") == third
+
+    for outdated in (0, first, second):
+        assert_refused(put, outdated)
+        assert_refused(remove, outdated)
+    remove(third)
+    assert_refused(put, third)
+
+
+def test_version_is_ignored_until_the_upgrade_ends():
+    market = Market(version=versions.OLDEST_SERVED)
+    page = {"slug": "terms", "title": "T", "expected_version": 0}
+
+    for text in "ab":
+        market.ask("put_page", market.operator, text=text, **page)
+
+    assert market.ask("get_page", None, slug="terms")["text"] == "b"
+    market.stop()
 
 
 def test_visitors_share_one_rendering():
