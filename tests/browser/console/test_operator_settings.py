@@ -395,7 +395,7 @@ def test_concurrent_save_keeps_both_edits(browsers: Browsers, shop: ShopHelper) 
     click(page, "Save")
 
     expect(page.get_by_role("alert").filter(has_text="Not saved")).to_contain_text(
-        "You both edited the same field."
+        "Shop name: they saved “Theirs”."
     )
     expect(field(page, "Shop name")).to_have_value("Mine")
     expect(field(page, "Time zone")).to_have_value("Asia/Tokyo")

@@ -19,6 +19,7 @@ function composeAddress({ street, postcode, city, region, country }) {
 /** The setting `address`. It follows the parts in `draft`, unless the owner writes it herself. */
 export class AddressField extends TextField {
   isOwn = new CheckboxField("", "Write the address differently on pages and invoices");
+  #wasOwn = false;
 
   constructor(/** @type {Partial<Api.Settings>} */ draft) {
     super("address", "Business address", {
@@ -31,7 +32,13 @@ export class AddressField extends TextField {
 
   showValue(/** @type {string | null} */ text, settings = {}) {
     super.showValue(text);
-    this.isOwn.showValue((text ?? "") !== composeAddress(settings));
+    this.#wasOwn = (text ?? "") !== composeAddress(settings);
+    this.isOwn.showValue(this.#wasOwn);
+  }
+
+  /** Whether a change of the text only follows from a change of its parts. */
+  get isDerived() {
+    return !this.#wasOwn && !this.isOwn.value;
   }
 
   update() {

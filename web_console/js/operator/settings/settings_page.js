@@ -10,6 +10,7 @@ import { showFieldError } from "../widgets/form_dialog.js";
 import { IdempotencyKeys } from "../widgets/idempotency.js";
 import { loadCountries } from "../widgets/place_fields.js";
 import { Submission } from "../widgets/requests.js";
+import { mergeNotice, PendingEdit, readDraft } from "./pending_edit.js";
 import { findLabels, indexPages } from "./settings_menu.js";
 import { disputedValues } from "./shop_section_notice.js";
 
@@ -31,6 +32,7 @@ export class SettingsPage {
   #section = null;
   #fields = [];
   #unedited = new Map(); // Each field's value as JSON, as it is without the user's edits.
+  #bases = new Map(); // The same as `readDraft` returns it, for a merge with another's edits.
   #idempotency = new IdempotencyKeys();
   #refused = null; // The field that the server last refused.
   #submission = new Submission();
@@ -159,13 +161,29 @@ export class SettingsPage {
   #merge(settings, kept = []) {
     const before = this.#saved;
     this.#saved = settings; // The fields for amounts read the currency through `draft`.
-    for (const field of this.#fields) {
-      if (!kept.includes(field)) {
-        field.showValue(settings[field.name], settings);
-        this.#unedited.set(field, toJson(field.value));
-      } else if (differs(field, settings, before)) this.#unedited.delete(field);
+    const shown = this.#fields.filter((field) => !kept.includes(field));
+    for (const field of shown) field.showValue(settings[field.name], settings);
+    this.#section.update?.(settings); // A row's value depends on which of its fields are hidden.
+    for (const field of shown) {
+      this.#unedited.set(field, toJson(field.value));
+      this.#bases.set(field, readDraft(field));
     }
+    for (const field of kept) if (differs(field, settings, before)) this.#unedited.delete(field);
     this.#update();
+  }
+
+  /** Show someone else's `settings` together with the edits, and return the conflicts. */
+  #rebase(settings) {
+    const edited = this.#editedFields();
+    const contested = edited.filter((field) => differs(field, settings, this.#saved));
+    const edits = contested
+      .filter((field) => !field.isDerived)
+      .map((field) => new PendingEdit(field, this.#bases.get(field)));
+    const kept = edited.filter((field) => !contested.includes(field));
+    this.#merge(settings, kept);
+    const conflicts = edits.flatMap((edit) => edit.restore(settings));
+    this.#update();
+    return conflicts;
   }
 
   #update() {
@@ -197,10 +215,7 @@ export class SettingsPage {
     if (this.#submission.isBusy || !edited.length) return;
     this.problem.replaceChildren();
     this.#refused?.showError(null);
-    if (!areValid(edited.filter(({ element }) => !element.hidden))) {
-      this.#focusError();
-      return;
-    }
+    if (!this.#checkEdits()) return;
     let mayRepeat = false;
     const send = () => this.#send(edited);
     await this.#submission.run(this.save, send, async (error) => {
@@ -208,6 +223,13 @@ export class SettingsPage {
       mayRepeat = await this.#explain(error, isRepeat);
     });
     if (mayRepeat) await this.#submit(true);
+  }
+
+  /** Return whether the edits are valid. If they are not, show the errors. */
+  #checkEdits() {
+    const isValid = areValid(this.#editedFields().filter(({ element }) => !element.hidden));
+    if (!isValid) this.#focusError();
+    return isValid;
   }
 
   async #send(edited) {
@@ -219,6 +241,7 @@ export class SettingsPage {
       expected_version: this.#saved.version,
     };
     const sent = new Map(this.#fields.map((field) => [field, toJson(field.value)]));
+    const bases = new Map(this.#fields.map((field) => [field, readDraft(field)]));
     const { key } = this.#idempotency.keyFor(body);
     const settings = await api("PATCH", "/settings", { body, key });
     try {
@@ -229,6 +252,7 @@ export class SettingsPage {
       throw error;
     }
     this.#unedited = sent; // Keep what was typed during the request.
+    this.#bases = bases;
     this.#merge(settings, this.#editedFields());
     this.shop.applySettings(settings);
     toast("Settings saved.");
@@ -260,16 +284,12 @@ export class SettingsPage {
       setChildren(this.problem, notice);
       return false;
     }
-    const edited = this.#editedFields();
+    if (!this.#checkEdits()) return false; // A merge would lose an invalid entry typed meanwhile.
     const mayRepeat = !isRepeat && !this.#isAffectedBy(settings);
-    const advice = edited.some((each) => differs(each, settings, this.#saved))
-      ? "You both edited the same field. Save again to replace their version with yours, or " +
-        "discard your changes to see theirs."
-      : "The form now shows their changes together with yours. Check it, and save again.";
-    this.#merge(settings, edited);
+    const conflicts = this.#rebase(settings);
     this.shop.applySettings(settings);
-    const title = "Not saved: someone else has changed the settings";
-    setChildren(this.problem, !mayRepeat && warningNotice(title, advice));
+    if (!this.unsaved) toast("These changes have been saved already.");
+    else if (!mayRepeat) setChildren(this.problem, mergeNotice(conflicts));
     return mayRepeat;
   }
 

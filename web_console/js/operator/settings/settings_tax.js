@@ -298,11 +298,17 @@ class TaxRates extends FieldList {
     );
   }
 
+  /** Replace the rows. Those that were set aside may lack the newest classes. */
+  showRows(rows) {
+    for (const row of rows)
+      for (const name of this.#classes) if (!row.find([`rate ${name}`])) row.addClass(name);
+    super.showRows(rows);
+  }
+
   /** Add a row for each place. Blank rows are removed, because they would prevent saving. */
   addMissing(places) {
     const isBlank = ({ fields }) => fields.every(({ value }) => value === undefined);
-    for (const row of this.rows.filter(isBlank)) row.element.remove();
-    this.rows = this.rows.filter((row) => !isBlank(row));
+    this.showRows(this.rows.filter((row) => !isBlank(row)));
     this.add(places);
   }
 

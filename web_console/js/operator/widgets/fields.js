@@ -161,6 +161,13 @@ export class FieldGroup {
     for (const field of this.fields) field.showValue(object[field.name]);
   }
 
+  /** Show new values for some keys, and leave the other fields as they are. */
+  showChanges(changes) {
+    this.#shown = { ...this.#shown, ...changes };
+    for (const field of this.fields)
+      if (field.name in changes) field.showValue(changes[field.name]);
+  }
+
   find(path) {
     return findField(this.#visible, path);
   }
@@ -200,6 +207,12 @@ export class FieldList {
     for (const row of this.rows.splice(values.length)) row.element.remove();
     for (const [index, value] of values.entries())
       (this.rows[index] ?? this.#appendRow()).showValue(value);
+  }
+
+  /** Replace the rows with others that this list has created. */
+  showRows(rows) {
+    this.rows = rows;
+    this.list.replaceChildren(...rows.map(({ element }) => element));
   }
 
   find([index, ...path]) {
