@@ -131,6 +131,11 @@ CAUSES: Final = (
         "The order belongs to an account",
     ),
     Cause(
+        "put_staff",
+        "shop.accounts.staff_rules:ALREADY_STAFF",
+        "With `if_absent`, the account is already on the staff with other rights",
+    ),
+    Cause(
         "create_token create_app_key",
         "shop.accounts.staff_rules:NAME_TAKEN",
         "An API token or an app key already has this name",
@@ -234,6 +239,11 @@ CAUSES: Final = (
         "put_sale preview_sale remove_sale",
         "shop.sales.rules:_ENDED",
         "The sale has ended. `details.state` is `ended`",
+    ),
+    Cause(
+        "put_sale preview_sale",
+        "shop.sales.rules:_EXISTS",
+        "With `if_absent`, a sale already has this name",
     ),
     Cause(
         "put_sale preview_sale",

@@ -243,9 +243,16 @@ class CreateResetArgs(Arguments, frozen=True):
 
 
 class PutStaffArgs(Arguments, frozen=True):
+    """The arguments of ``put_staff``.
+
+    :ivar if_absent: Fails with ``conflict`` if the account is already on the staff with
+        other rights.
+    """
+
     user: Logged[SingleLine]
     rights: Logged[RightsOrEmpty]
     created_at: Trusted[Timestamp] = 0
+    if_absent: Annotated[Flag | None, Omittable(versions.V15)] = None
 
 
 class CreateTokenArgs(Arguments, frozen=True):
@@ -480,7 +487,7 @@ PUT_STAFF: Final = Call(
     "Set an account's staff rights. Empty `rights` remove it from the staff",
     Staff,
     http="PUT /staff/{user}",
-    errors=("not_found", "too_large"),
+    errors=("not_found", "conflict", "too_large"),
     group="session",
     command=PutStaff,
 )

@@ -230,6 +230,8 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
 
     :ivar created_at: The account's creation time. It prevents a later account with the
         same name from inheriting the rights.
+    :ivar if_absent: Whether to reject the command if the account has other rights. The
+        same rights are accepted, so that the command can be repeated.
     """
 
     call = "put_staff"
@@ -239,6 +241,7 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
     user: str
     rights: tuple[str, ...]
     created_at: int = 0
+    if_absent: Annotated[bool | None, Since(versions.V15)] = None
 
 
 class RemoveStaff(Command, frozen=True, tag="remove_staff"):

@@ -56,7 +56,9 @@ class StaffRoutes:
             context.args,
         )
         staff_args: dict[str, object] = {"user": args.user, "rights": args.rights}
-        if not args.rights:
+        if args.if_absent:
+            staff_args["if_absent"] = True
+        elif not args.rights:
             with suppress(ValueError):
                 staff_args["user"] = canonical_username(args.user)
             return await self._forwarder.forward(context, group, staff_args, write=True)

@@ -40,6 +40,11 @@ TOO_MANY_TOKENS: Final = CommandRejected(
 TOO_MANY_STAFF: Final = CommandRejected(
     "too_large", f"There can be at most {STAFF_MAX} staff members. Remove one first."
 )
+ALREADY_STAFF: Final = CommandRejected(
+    "conflict",
+    "This account is already on the staff. Edit its permissions instead.",
+    {"field": "user"},
+)
 UNKNOWN_TOKEN: Final = CommandRejected("not_found", "There is no token with this name.")
 
 _DAY_SECONDS: Final = 24 * 3600
@@ -92,6 +97,9 @@ def apply_staff_command(
 
 def put_staff(tables: Tables, command: PutStaff) -> Staff | CommandRejected:
     """Replace a user's staff rights. With no rights left, the user leaves the staff."""
+    held = rights_of(tables, command.user, command.created_at)
+    if command.if_absent and held and {*held} != {*command.rights}:
+        return ALREADY_STAFF
     known = tables.get(StaffMemberRow, command.user)
     if command.rights:
         if known is None and len(list_staff(tables).staff) >= STAFF_MAX:

@@ -43,6 +43,9 @@ SALES_MAX: Final = 100
 """The most sales that a shop keeps, including ended ones."""
 
 UNKNOWN: Final = stored_rejection("not_found", "There is no such sale.")
+_EXISTS: Final = stored_rejection(
+    "conflict", "Another sale has this name. Choose another name.", {"field": "sale"}
+)
 _RUNNING: Final = stored_rejection(
     "conflict",
     "This sale is running, so only its end can change. End it, and start a new one.",
@@ -130,6 +133,8 @@ def updated(
     old: DatedSale | None, command: PutSale, at: int
 ) -> DatedSale | CommandRejected:
     """Return a sale as a command would leave it at the time ``at``."""
+    if old and command.if_absent:
+        return _EXISTS
     earliest = at if old is None else min(at, old.starts_at)
     excluded = exclusions.requested(old, command)
     new = DatedSale(

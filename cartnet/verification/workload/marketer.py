@@ -73,6 +73,8 @@ class Marketer(Owner):
                 excluded = offers.draw_exclusion(self.random, self.scope.items)
                 ends_at = int(self._wall()) + 3
                 await self._write("put_sale", **recent, **excluded, ends_at=ends_at)
+            case 7:
+                await self._write("put_sale", **recent, if_absent=True)
 
     async def _edit_item(self) -> None:
         item = self.random.choice(self.scope.items)

@@ -122,6 +122,8 @@ class OffersModel:
                 del self.sales[name]
             case "remove_sale", "running":
                 self.sales[name] = {**old, "ends_at": now}
+            case "put_sale", _ if old and command.get("if_absent"):
+                return
             case "put_sale", None | "scheduled" if ends_at is None or ends_at > now:
                 self.sales[name] = {
                     **old,

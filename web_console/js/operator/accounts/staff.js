@@ -166,9 +166,13 @@ export class Staff {
         const rights = selectedPermissions(ticked);
         if (!rights.length) throw new ApiError("bad_request", "Select at least one permission.");
         return api("PUT", `/staff/${encodeURIComponent(user ?? normaliseText(typed))}`, {
-          body: { rights },
+          body: { rights, ...(user === null && { if_absent: true }) },
           key,
         });
+      },
+      showRefusal: ({ code }) => {
+        if (code === "conflict") this.opened(); // The list may not have that member yet.
+        return false;
       },
       done: ({ staff }) => {
         toast("Permissions saved. They apply when the staff member next opens this page.");

@@ -89,7 +89,8 @@ export function editSale(shop, sale, list, done) {
     ),
     confirmLabel: sale ? "Save" : "Create sale",
     send: async (_, { key }) => {
-      const body = terms();
+      // Somebody else may have taken the name since the list was loaded.
+      const body = { ...terms(), ...(!sale && { if_absent: true }) };
       const current = sale && (await listSales()).sales.find((each) => each.sale === sale.sale);
       if (current) rejectRenamed(body, sale, current);
       return api("PUT", path(sale?.sale ?? name.value), { body, key });

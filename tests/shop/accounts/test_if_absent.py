@@ -1,0 +1,59 @@
+"""With ``if_absent``, adding a staff member or a sale replaces nothing."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from tests.shop.market import Market
+
+
+@pytest.fixture
+def market(request):
+    market = Market(version=getattr(request, "param", versions.NEWEST))
+    market.ask("create_account", username="ada", password="correct horse")
+    yield market
+    market.stop()
+
+
+def rights_after(market, *rights, **options):
+    put = partial(market.ask, "put_staff", market.operator, user="Ada")
+    return [each["rights"] for each in put(rights=rights, **options)["staff"]]
+
+
+def put_sale(market, percent, **options):
+    sale = {"sale": "May", "percent": percent, "starts_at": 4_000_000_000}
+    return market.ask("put_sale", market.operator, **sale, **options)["percent"]
+
+
+def test_staff_member(market):
+    rights = ["orders", "settings"]
+    for _ in range(2):
+        assert rights_after(market, *rights, if_absent=True) == [rights]
+
+    for other in (["orders"], []):
+        with pytest.raises(ApiError, match="already on the staff"):
+            rights_after(market, *other, if_absent=True)
+
+    assert rights_after(market, "orders") == [["orders"]]
+
+
+def test_sale(market):
+    for _ in range(2):
+        assert put_sale(market, "10", if_absent=True, key="first") == "10"
+
+    with pytest.raises(ApiError, match="Another sale has this name"):
+        put_sale(market, "50", if_absent=True)
+
+    assert put_sale(market, "20") == "20"
+
+
+@pytest.mark.parametrize("market", [versions.OLDEST_SERVED], indirect=True)
+def test_the_forms_work_during_a_rolling_upgrade(market):
+    assert rights_after(market, "orders", if_absent=True) == [["orders"]]
+    assert put_sale(market, "10", if_absent=True) == "10"
+
+    assert b"if_absent" not in b"".join(market.groups["it"].entries)
