@@ -48,7 +48,7 @@ NEWER_CALLS = {
     "refunds/moves.py": 1,
     "refunds/rules.py": 11,
     "refunds/shipping_hold.py": 1,
-    "sales/rules.py": 6,
+    "sales/rules.py": 7,
     "settings/rules.py": 1,
     "staff_orders/additions.py": 4,
     "staff_orders/follow_ups.py": 8,
