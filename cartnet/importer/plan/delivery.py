@@ -285,10 +285,11 @@ class Delivery:
         original = self._most_similar(self._unconfirmed.lines)
         rows = sorted((self._lines[each.item].row, each.quantity) for each in original)
         labels = (f"{quantity} of {parsed.label(row)}" for row, quantity in rows)
+        count = len(self._lines)
+        items = f"{len(rows)} of the {count} items" if count > 1 else "the item"
         repeated = (
             f"{_format_age(min(each.age for each in original))}, a delivery added to"
-            f" {len(rows)} of the {len(self._lines)} items in this file:"
-            f" {abbreviate(labels, len(rows))}."
+            f" {items} in this file: {abbreviate(labels, len(rows))}."
         )
         times = self._unconfirmed.times
         reason = (

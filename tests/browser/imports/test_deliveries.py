@@ -49,7 +49,7 @@ def test_a_corrected_delivery_adds_only_the_difference(browsers, shop):
     choose(page, f"SKU,Add stock\n{item},7\n")
     expect(page.get_by_text("A moment ago, a delivery added")).to_be_visible()
 
-    click(page, "Same delivery: add only the difference")
+    click(page, "Same delivery: add the difference")
     expect(page.get_by_text("25 → 27")).to_be_visible()
     expect(page.get_by_text("The first product is Kenya.")).to_be_visible()
     expect(page.get_by_label("Remove products")).to_have_count(0)
