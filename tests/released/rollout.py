@@ -8,7 +8,6 @@ from contextlib import contextmanager
 from threading import Event
 from typing import Any
 
-from cartnet.base.errors import ApiError
 from tests.postgres.copied_orders import events
 from tests.released import LATEST, source
 from tests.released.files import without_new_fields
@@ -21,6 +20,7 @@ from tests.released.rolling_shop import (
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
+from tests.system.line_clients import ErrorResponse
 
 SETTINGS = f"""{OPERATOR}[shop]
 currency = CHF
@@ -131,7 +131,7 @@ def _check_out(guest: RetryingClient, terms: dict[str, Any]) -> dict[str, Any]:
     if digest := guest.call("quote").get("delivery_digest"):
         try:
             return guest.call("checkout", {**terms, "expected_delivery": digest})
-        except ApiError as error:
-            if '"expected_delivery"' not in error.message:
+        except ErrorResponse as error:
+            if '"expected_delivery"' not in str(error):
                 raise
     return guest.call("checkout", terms)

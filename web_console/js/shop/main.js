@@ -126,7 +126,9 @@ function takeTrialLink() {
     replaceUrl("/");
   }
   if (readStored("trial") === null) return;
-  trialChecker ??= import("./trial_link.js").then((module) => module.trialLinkChecker(shop));
+  trialChecker ??= import("./checkout/trial_link.js").then((module) =>
+    module.trialLinkChecker(shop),
+  );
   trialChecker.then((check) => check());
 }
 

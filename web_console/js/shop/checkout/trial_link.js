@@ -2,11 +2,11 @@
 // Checks this browser's trial link, so that no page promises an order that would be refused. Only a
 // browser that has such a link loads this.
 
-import { TRIAL_SECONDS } from "../../generated/constants.js";
-import { api } from "../lib/api.js";
-import { gettext } from "../lib/i18n.js";
-import { readStored, writeStored } from "../lib/storage.js";
-import { toast } from "../lib/toast.js";
+import { TRIAL_SECONDS } from "../../../generated/constants.js";
+import { api } from "../../lib/api.js";
+import { gettext } from "../../lib/i18n.js";
+import { readStored, writeStored } from "../../lib/storage.js";
+import { toast } from "../../lib/toast.js";
 
 /**
  * A stored link. `until` is the end of its validity, and is missing until the link is checked.
@@ -19,8 +19,8 @@ import { toast } from "../lib/toast.js";
  * despite it, removes it too.
  *
  * @param {object} shop
- * @param {import("./settings.js").ShopSettings} shop.settings
- * @param {import("./checkout/checkout.js").Checkout} shop.checkout
+ * @param {import("../settings.js").ShopSettings} shop.settings
+ * @param {import("./checkout.js").Checkout} shop.checkout
  */
 export function trialLinkChecker({ settings, checkout }) {
   /** @param {Link} [link] */
