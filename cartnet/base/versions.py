@@ -132,9 +132,6 @@ ACCOUNTS_ORDERS: Final = Capability(V15)
 DELIVERY_CHECKS: Final = Capability(V15)
 """A checkout fails if the delivery details differ from those that the customer saw."""
 
-PAGE_VERSIONS: Final = Capability(V15)
-"""A change of a page can depend on the page's version."""
-
 STEPS_TABLE: Final = Capability(V15)
 """A shard has the table of the steps that orders have yet to take."""
 

@@ -102,7 +102,6 @@ from cartnet.shop.overview.handlers import OrderCountHandler
 from cartnet.shop.overview.routes import OverviewRoutes
 from cartnet.shop.pages import calls as pages_calls
 from cartnet.shop.pages import machine as pages_machine
-from cartnet.shop.pages.handlers import PageHandlers
 from cartnet.shop.pages.routes import PageRoutes
 from cartnet.shop.payments import calls as payments_calls
 from cartnet.shop.payments import machine as payments_machine
@@ -309,7 +308,6 @@ FEATURES: Final = (
         "settings",
         pages_calls.CALLS,
         inventory=pages_machine.INVENTORY,
-        in_inventory=lambda i: PageHandlers(i.dispatcher),
         in_router=lambda r: PageRoutes(r.routes, r.environment),
     ),
     Feature(

@@ -8,7 +8,6 @@ Read in this order::
     results.py   pages as the API returns them
     rules.py     reads and changes pages in the state machine
     machine.py   lists the tables, and passes each command to its rule
-    handlers.py  proposes the commands in the inventory group
     markdown.py  turns a page's text into safe HTML
     routes.py    forwards reads from a balancer, and renders the text
 """
