@@ -75,7 +75,7 @@ export class Staff {
         h(
           "p",
           { class: "card-pad muted" },
-          "No staff yet. To let someone pack orders, add their shop username with the “Orders” " +
+          "No staff yet. To let someone pack orders, add their shop username with the “Packing” " +
             "permission.",
         ),
       );
