@@ -58,7 +58,8 @@ def shop(shop_folders, smtp):
         with cluster.operator() as operator:
             shop = ShopHelper(cluster, operator)
             set_up(shop, {**GERMANY, **ACCOUNT, "withdrawal": True})
-            ship(shop, enter(shop))
+            contact = {"name": "Café Eck", "email": "late@example.org"}
+            ship(shop, enter(shop, contact=contact))
         cluster.stop()
         cluster.start_all()
         with cluster.operator() as operator:
@@ -196,7 +197,13 @@ def test_the_buyer_is_asked_to_pay_until_staff_record_the_payment(browsers, shop
     expect(panel).not_to_contain_text("reserved")
 
     ship(shop, order)
-    assert "Payment is due by" in mail_with(smtp, email, "Here is the invoice")
+    invoice_mail = mail_with(smtp, email, "Here is the invoice")
+    assert "The invoice total is €74.40." in invoice_mail
+    assert "Payment is due by" in invoice_mail
+    shipping_mail = mail_with(smtp, email, "We have shipped your order")
+    visitor = browsers.page()
+    visitor.goto(re.search(r"/#/orders/\S+/documents/\S+", shipping_mail)[0])
+    expect(visitor.get_by_text("Invoice number")).to_be_visible()
     page.reload()
     expect(panel).to_contain_text("Payment is due by")
     expect(panel.get_by_role("img", name="QR code for the transfer")).to_be_visible()
@@ -208,6 +215,7 @@ def test_the_buyer_is_asked_to_pay_until_staff_record_the_payment(browsers, shop
     page.reload()
     expect(page.locator("#order-details")).to_have_text("Receipt")
     expect(panel).to_have_count(0)
+    expect(page.get_by_role("heading", name="Your invoice is paid")).to_be_visible()
     expect(page.locator(".order-progress")).not_to_contain_text("Paid")
 
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base.i18n import _, use_language
+from cartnet.base.currencies import Currency
+from cartnet.base.i18n import _, format_money, use_language
 from cartnet.shop.documents.pdf.content import explanation_of, payment_terms, title_of
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE, file_stem
 from cartnet.shop.notifications.errors import MailRejected
@@ -45,7 +46,7 @@ def document_mail(
         else:
             text = _("Here is a credit note for your order %(number)s.")
         explanation = " ".join(_explain(document))
-        terms = list(payment_terms(document)) if document.pay_by else []
+        terms = [_total(document), *payment_terms(document)] if document.pay_by else []
     links = list(shop_link(shop, title, page))
     if pdf is None and not links:
         why = (
@@ -61,6 +62,11 @@ def document_mail(
     letterhead = customer_letterhead(shop)
     hello = greeting(shop, document.buyer.name if document.buyer else None)
     return MailMessage(to.email, title, [*blocks, *links], at, letterhead, files, hello)
+
+
+def _total(invoice: Document) -> str:
+    total = format_money(invoice.total, Currency(invoice.currency, invoice.decimals))
+    return _("The invoice total is %(total)s.") % {"total": total}
 
 
 def _explain(document: Document) -> Iterator[str]:

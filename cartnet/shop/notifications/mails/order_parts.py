@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.base.currencies import Currency
+    from cartnet.shop.documents.results import DocumentSummary
     from cartnet.shop.notifications.mails.mail_layout import Block
     from cartnet.shop.orders.results import Order
     from cartnet.shop.settings.cache import SettingsCache
@@ -66,10 +67,16 @@ def preorder_notice(order: Order) -> Iterator[str]:
         )
 
 
-def order_path(order: Order) -> str:
+def order_path(order: Order, subpage: str = "") -> str:
     """Return the path of an order's page, with the secret of its private link."""
     key = f"?key={order.access_key}" if order.access_key else ""
-    return f"/#/orders/{order.id}{key}"
+    return f"/#/orders/{order.id}{subpage}{key}"
+
+
+def owed_invoice(order: Order) -> DocumentSummary | None:
+    """Return the invoice in force, if the order is owed on invoice and has one."""
+    invoices = [each for each in order.documents or () if each.kind == "invoice"]
+    return invoices[-1] if invoices and order.due_on_invoice() else None
 
 
 def staff_note(order: Order) -> Iterator[str]:

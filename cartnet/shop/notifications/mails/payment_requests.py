@@ -23,6 +23,7 @@ from cartnet.shop.notifications.mails.order_parts import (
     latest_change,
     order_path,
     order_reference,
+    owed_invoice,
 )
 from cartnet.shop.notifications.mails.web_addresses import split_at_addresses
 from cartnet.shop.payments.transfer_qr import transfer_code, transfer_reference
@@ -123,31 +124,39 @@ def payment_request(
 
 
 def invoice_request(
-    shop: SettingsCache, order: Order, *, is_first: bool = False
+    shop: SettingsCache, order: Order, *, is_first: bool = False, lead: str = ""
 ) -> list[Block]:
     """Say when and how to pay an order, if it is owed on invoice.
 
     :param is_first: Whether no earlier mail has said how to pay. Otherwise the customer
         may have made a transfer that staff have not recorded yet.
+    :param lead: A sentence to begin with, in place of the one that names the invoice.
     """
     if not order.due_on_invoice():
         return []
-    blocks: list[Block] = [_due_date(shop, order), *_how_to_pay(shop, order)]
+    invoice = owed_invoice(order)
+    if invoice and invoice.number and not lead:
+        lead = _("Your invoice has the number %(number)s.") % {"number": invoice.number}
+    blocks: list[Block] = [lead] if lead else []
+    blocks += [_due_date(shop, order), *_how_to_pay(shop, order)]
     if not is_first:
         blocks.append(_("If you have already paid, please do not pay again."))
+    if invoice:
+        page = order_path(order, f"/documents/{invoice.id}")
+        blocks += shop_link(shop, _("View your invoice"), page)
     return blocks
 
 
 def invoice_reminder(shop: SettingsCache, order: Order) -> Announcement:
     """Remind the customer of an order that is owed on invoice, and has a due date."""
-    numbers = [each.number for each in order.documents or () if each.kind == "invoice"]
-    if numbers and numbers[-1]:
+    invoice = owed_invoice(order)
+    if invoice and invoice.number:
         text = _("We have not yet received your payment for invoice %(number)s.")
-        text %= {"number": numbers[-1]}
+        text %= {"number": invoice.number}
     else:
         text = _("We have not yet received your payment for this order.")
     title = _("Payment reminder for your order %(number)s")
-    return Announcement(title, [text, *invoice_request(shop, order)])
+    return Announcement(title, invoice_request(shop, order, lead=text))
 
 
 def _due_date(shop: SettingsCache, order: Order) -> str:

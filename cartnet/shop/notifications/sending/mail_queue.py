@@ -32,6 +32,7 @@ from cartnet.base.timeouts import IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.addresses.mail_addresses import mailbox_key
+from cartnet.shop.documents.calls import READ_DOCUMENT
 from cartnet.shop.notifications import mail_limit
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.backlog import UNANSWERED
@@ -43,7 +44,11 @@ from cartnet.shop.notifications.commands import (
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.mail_pictures import MailPictures
-from cartnet.shop.notifications.mails.order_parts import change_time, latest_change
+from cartnet.shop.notifications.mails.order_parts import (
+    change_time,
+    latest_change,
+    owed_invoice,
+)
 from cartnet.shop.notifications.mails.payment_mails import add_limit_warning
 from cartnet.shop.notifications.sending.mail_retries import (
     RETRY_SECONDS_MIN,
@@ -84,6 +89,8 @@ POLL_SECONDS: Final = 2.0
 ANNOUNCEMENTS_AT_ONCE: Final = 10
 """After this many announcements, other mails that have become due are retried."""
 
+_NUMBER_POLLS: Final = 6
+_NUMBER_POLL_SECONDS: Final = 0.5
 
 _ORDER: Final = msgspec.json.Decoder(Order | None)
 
@@ -191,7 +198,7 @@ class MailQueue:
         """
         subscriber = self._subscriber
         try:
-            message = subscriber.compose(order)
+            message = subscriber.compose(await self._with_invoice_number(order))
             if message is not None and self._is_unpaid_notice(order):
                 message = await self._admit_notice(cursor, message)
             if message is not None and not await self._is_outdated(order):
@@ -211,6 +218,28 @@ class MailQueue:
             why = f"the mail cannot be made ({type(error).__name__})"
             return MailRejected(why, permanent=True)
         return None
+
+    async def _with_invoice_number(self, order: Order) -> Order:
+        """Add the number of an owed invoice to the event that has issued it.
+
+        An invoice is numbered about a second after that event. If it takes much longer,
+        or the shard does not respond, the mail goes without the number.
+        """
+        invoice = owed_invoice(order)
+        if invoice is None or invoice.number is not None:
+            return order
+        read = READ_DOCUMENT(document=invoice.id, order=order.id)
+        with suppress(MailRejected):
+            for _ in range(_NUMBER_POLLS):
+                if (found := await self._ask_shard(order, read)) and found.number:
+                    numbered = replace(invoice, number=found.number)
+                    listed = [
+                        numbered if each is invoice else each
+                        for each in order.documents or ()
+                    ]
+                    return replace(order, documents=tuple(listed))
+                await pause(self._clock, _NUMBER_POLL_SECONDS)
+        return order
 
     async def _is_outdated(self, order: Order) -> bool:
         """Return whether an event announces a delay to an order that no longer waits.

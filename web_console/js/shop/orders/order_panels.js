@@ -126,6 +126,11 @@ export function invoicePanel(order, settings) {
   );
 }
 
+export function paidInvoicePanel() {
+  const text = h("p", { class: "muted" }, gettext("Thank you for your payment."));
+  return panel("invoice-paid", "ok", "check", gettext("Your invoice is paid"), text);
+}
+
 function dueText(order, settings) {
   const { due_at: dueAt, invoice_days: days } = order;
   if (!dueAt) {

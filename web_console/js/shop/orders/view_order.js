@@ -29,6 +29,7 @@ import { orderLoader, pollDelay } from "./order_loader.js";
 import {
   cancellationPanel,
   invoicePanel,
+  paidInvoicePanel,
   paymentPanel,
   relatedOrdersNotice,
   thankYouPanel,
@@ -203,6 +204,7 @@ export function orderView(shop) {
       return isWithdrawn() ? withdrawnPanel() : invoicePanel(order, settings);
     if (order.status === "cancelled")
       return cancellationPanel(order, actionButton(gettext("Order again"), "primary", reorder));
+    if (order.invoice_days && order.payment) return paidInvoicePanel();
     const isNew = order.status === "placed" && thankedOrderId === order.id;
     return isNew && order.delivery !== "shipped" && thankYouPanel(order, session.isGuest);
   }
