@@ -10,6 +10,7 @@ import { Socket } from "../lib/socket.js";
 import { onStorageChange } from "../lib/storage.js";
 import { themeSwitch } from "../lib/theme.js";
 import { toast } from "../lib/toast.js";
+import { AccessWatch } from "./accounts/access_watch.js";
 import { loadAccount } from "./accounts/account.js";
 import { loginView, logOut, noAccessView } from "./accounts/login.js";
 import { watchTokenExpiry } from "./accounts/token_notice.js";
@@ -46,6 +47,7 @@ const byId = (id) => document.getElementById(id);
 
 class OperatorPage {
   #account = null;
+  #accessWatch = new AccessWatch();
   #views = null;
   #stopWatches = [];
   #announcedUntil = null;
@@ -153,7 +155,10 @@ class OperatorPage {
         "Log out",
       ),
     );
-    if (account.user !== this.#account?.user) this.#views = new Views(this, account);
+    const before = this.#account;
+    if (account.user !== before?.user) this.#views = new Views(this, account);
+    else if (!account.hasPermissionsOf(before) || !before.hasPermissionsOf(account))
+      this.#views = new Views(this, account, this.#views);
     shopNotices.clear();
     setChildren(byId("shop-notices"), shopNotices.element);
     showCurrencyNotice(this.shop);
@@ -186,6 +191,7 @@ class OperatorPage {
     const hasStripeProblem = () => (model.report?.problems ?? []).some((p) => p.kind === "stripe");
     if (account.hasPermission("orders")) stops.push(watchStripe(hasStripeProblem));
     if (account.isOperator) stops.push(watchTokenExpiry(this.shop));
+    else stops.push(this.#accessWatch.start(account, (current) => this.#showNoAccess(current)));
     if (account.hasPermission("cluster")) {
       stops.push(
         socket.watch(
@@ -233,6 +239,7 @@ class OperatorPage {
 
   #showNoAccess(account) {
     this.#close();
+    for (const dialog of document.querySelectorAll("dialog[open]")) dialog.close();
     this.#setHeader(account.needsNewPassword ? "Your account" : "No access");
     setChildren(
       byId("view"),

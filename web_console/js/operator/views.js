@@ -50,8 +50,12 @@ import { Withdrawals } from "./withdrawals/withdrawals.js";
 export class Views {
   #unsaved = new Map();
 
-  /** @param page an object with `model`, `socket`, `shop`, `slips` and `retitle(view)` */
-  constructor(page, account) {
+  /**
+   * @param page an object with `model`, `socket`, `shop`, `slips` and `retitle(view)`
+   * @param {Views | null} earlier the views from before the account's permissions changed; those
+   *   with unsaved changes are kept
+   */
+  constructor(page, account, earlier = null) {
     this.page = page;
     const { model, shop, slips } = page;
     const menu = new CommandMenu(model);
@@ -76,6 +80,9 @@ export class Views {
     };
     for (const page of PAGES.filter(({ section }) => section))
       this.topLevel[page.href] = new SettingsPage(shop, account, page);
+    for (const [name, view] of Object.entries(earlier?.topLevel ?? {}))
+      if (view.unsaved) this.topLevel[name] = view;
+    if (earlier) this.#unsaved = earlier.#unsaved;
     this.account = account;
     addEventListener("beforeunload", (event) => {
       if (this.unsaved) event.preventDefault();

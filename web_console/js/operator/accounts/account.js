@@ -11,7 +11,9 @@ const RETRY_MS = 2_000;
 /** A logged-in user of the operator's page. */
 export class StaffAccount {
   constructor(user, { rights = [], withheld = [], common_password: isCommon = false } = {}) {
-    Object.assign(this, { user, rights, needsSecondFactor: withheld.length > 0 && !isCommon });
+    this.user = user;
+    this.rights = rights;
+    this.needsSecondFactor = withheld.length > 0 && !isCommon;
     const isStaff = this.isOperator || rights.length > 0 || withheld.length > 0;
     // The server does not know about a login from before its upgrade, but the browser does.
     this.needsNewPassword = isCommon || (isStaff && readStored("commonPassword", false));
@@ -29,6 +31,11 @@ export class StaffAccount {
   /** Return whether the account has a permission. The operator has all of them. */
   hasPermission(permission) {
     return this.isOperator || this.rights.includes(permission);
+  }
+
+  /** Return whether the account has every permission that `other` has. */
+  hasPermissionsOf(other) {
+    return other.rights.every((permission) => this.hasPermission(permission));
   }
 }
 

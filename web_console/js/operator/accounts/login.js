@@ -22,6 +22,12 @@ const SECOND_FACTOR = {
   label: "Set up a second factor …",
   start: setUpSecondFactor,
 };
+const OTHER_PERMISSIONS = {
+  title: "Your permissions have changed",
+  reason: "The owner has removed some of your permissions. You can continue with the others.",
+  label: "Continue",
+  start: (restart) => restart(),
+};
 
 /** End the session, and notify the browser's other tabs. */
 export async function logOut() {
@@ -138,11 +144,13 @@ export function loginView(onlogin, expired = false) {
 }
 
 /**
- * Create the page for a customer, or for staff who must first change their password or set up a
- * second factor. `restart()` is called after that step, or after a logout.
+ * Create the page for a customer, or for staff who must first change their password, set up a second
+ * factor, or learn that they have lost a permission. `restart()` is called after that step, or after
+ * a logout.
  */
-export function noAccessView({ user, needsNewPassword, needsSecondFactor }, restart) {
-  const step = needsNewPassword ? NEW_PASSWORD : needsSecondFactor && SECOND_FACTOR;
+export function noAccessView(account, restart) {
+  const { user } = account;
+  const step = requiredStep(account);
   const problem = h("p", { class: "field-error", role: "alert" });
   return h(
     "div",
@@ -201,6 +209,12 @@ export function noAccessView({ user, needsNewPassword, needsSecondFactor }, rest
       ),
     ),
   );
+}
+
+function requiredStep({ needsNewPassword, needsSecondFactor, rights }) {
+  if (needsNewPassword) return NEW_PASSWORD;
+  if (needsSecondFactor) return SECOND_FACTOR;
+  return rights.length > 0 ? OTHER_PERMISSIONS : null;
 }
 
 /** Offer a link to the other loopback host name, for which the browser keeps a separate session. */
