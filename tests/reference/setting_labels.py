@@ -122,6 +122,7 @@ A list has no label of its own, so it is named by the button that adds an entry.
 WITHOUT_FIELD: Final = {
     "payment": "It has no field on the operator's page. Saving the methods under"
     " **Settings → Payment** sets it to `none`.",
+    "awaits_opening": "It has no field on the operator's page.",
     "version": "It has no field on the operator's page.",
 }
 

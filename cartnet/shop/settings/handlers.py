@@ -147,7 +147,9 @@ class SettingsHandlers(Listener):
             if versions.KEPT_PAYMENT.is_available(self._dispatcher.store.version):
                 opening.check_last_payment(before, settings, changes)
                 ends_payment = opening.closes_without_payment(before, settings)
-        values = upgrade.to_json_values(replace(settings, version=expected + 1))
+        # The rules keep `awaits_opening` in a column of its own.
+        settings = replace(settings, version=expected + 1, awaits_opening=False)
+        values = upgrade.to_json_values(settings)
         command = SaveSettings(
             None,
             context.request.key,

@@ -55,6 +55,7 @@ class SettingsRoutes:
         return replace(
             await self._from_file(context.deadline),
             closed=settings.closed,
+            awaits_opening=settings.closed,
             withdrawal_holds=settings.withdrawal_holds,
         )
 

@@ -71,7 +71,9 @@ def _decode(row: SettingsRow, format_version: int) -> Settings:
         )
     if row.withdrawal_holds and old_rules.WITHDRAWAL_HOLDS.is_available(format_version):
         settings = replace(settings, withdrawal_holds=True)
-    return replace(settings, version=row.version)
+    return replace(
+        settings, version=row.version, awaits_opening=bool(row.awaits_opening)
+    )
 
 
 def save(tables: Tables, now: int, command: SaveSettings) -> CommandRejected | None:

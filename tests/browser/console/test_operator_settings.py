@@ -589,7 +589,7 @@ def test_every_setting_is_two_clicks_away(browsers: Browsers, shop: ShopHelper) 
     on_pages = [name for _, names in pages for name in names]
     # The switch of the outside provider stands for ``payment``, and the buttons that
     # open and close the shop for ``closed``.
-    without_field = {"version", "payment", "closed"}
+    without_field = {"version", "awaits_opening", "payment", "closed"}
     assert sorted(on_pages) == sorted(saved(shop).keys() - without_field)
 
     page.get_by_role("link", name="Settings", exact=True).click()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
 from cartnet.shop.payments.stripe.objects import EVENTS
@@ -20,6 +21,13 @@ from tests.browser.shops import (
 )
 
 WARNING = "Your shop is open, but customers have no way to pay"
+
+
+@pytest.fixture
+def closed_start(new_cluster):
+    """Start the shop closed, as ``cartnet init`` does. Request it before ``shop``."""
+    with (new_cluster.folder / "cartnet.ini").open("a") as file:
+        file.write("[shop]\nstart_closed = yes\n")
 
 
 def open_as_staff(browsers, shop, *rights):
@@ -62,8 +70,8 @@ def test_staff_close_for_a_holiday_and_open_again(shop, browsers):
     assert not saved(shop)["closed"]
 
 
-def test_trial_order_and_a_dismissed_guide(shop, browsers):
-    set_up(shop, {**GERMANY, "closed": True})
+def test_trial_order_and_a_dismissed_guide(closed_start, shop, browsers):
+    set_up(shop, GERMANY)
     page = open_page(browsers, shop, "")
     click(section(page, "Setup guide"), "Get a trial link")
     trial = dialog(page, "Place a trial order")
@@ -89,11 +97,11 @@ def test_trial_order_and_a_dismissed_guide(shop, browsers):
     assert saved(shop)["closed"]
 
 
-def test_the_guide_outlasts_a_trial_order_but_not_the_opening(shop, browsers):
+def test_the_guide_outlasts_a_trial_order_but_not_the_opening(
+    closed_start, shop, browsers
+):
     terms = {"name": "Terms", "url": "https://shop.example/terms"}
     set_up(shop, {**GERMANY, "pages": [terms]})
-    shop.operator.call("change_items", {"items": [{"ids": [*"ABC"], "hidden": True}]})
-    change_settings(shop, {"closed": True})
     customer = browsers.page()
     link = shop.operator.call("create_trial_link")
     customer.goto(link["path"])
@@ -114,45 +122,22 @@ def test_the_guide_outlasts_a_trial_order_but_not_the_opening(shop, browsers):
     expect(guide).not_to_contain_text("Connect a mail server")
 
     change_settings(shop, {"closed": False})
-    page.reload()
-    page.wait_for_function("() => localStorage.getItem('cartnet.setup.opened')")
     change_settings(shop, {"closed": True})
     page.reload()
     expect(page.get_by_role("link", name="Your shop is closed")).to_be_visible()
     expect(guide).to_have_count(0)
 
 
-def test_new_browser_takes_a_closed_shop_with_many_orders_for_a_holiday(shop, browsers):
-    shop.put_item("MUG", "Mug", stock=10)
-    with shop.customer(shop.create_account()) as customer:
-        for _ in range(10):
-            customer.call("add_to_cart", {"item": "MUG", "quantity": 1})
-            customer.call("checkout")
-    change_settings(shop, {"closed": True})
+@pytest.mark.parametrize("is_saved", [True, False])
+def test_a_second_device_knows_of_a_holiday(shop, browsers, is_saved):
+    """This shop never started closed, and neither did any of release 0.13.0."""
+    if is_saved:
+        change_settings(shop, {"name": "Mugs"})
+    first = open_page(browsers, shop, "settings?show=opening")
+    click(first, "Close the shop")
+    confirm(dialog(first, "Close the shop?"), "Close the shop")
 
-    page = open_page(browsers, shop, "settings?show=brand")
-
-    page.wait_for_function("() => localStorage.getItem('cartnet.setup.opened')")
-    expect(page.get_by_role("navigation", name="Setup")).to_be_hidden()
-
-
-def close_after_one_order(shop, browsers):
-    """Sell once, and close the shop in a browser that has not seen its overview."""
-    change_settings(shop, {"name": "Mugs"})
-    shop.put_item("MUG", "Mug", stock=1)
-    with shop.customer(shop.create_account()) as customer:
-        customer.call("add_to_cart", {"item": "MUG", "quantity": 1})
-        customer.call("checkout")
-    page = open_page(browsers, shop, "settings?show=opening")
-    click(page, "Close the shop")
-    confirm(dialog(page, "Close the shop?"), "Close the shop")
-    return page
-
-
-def test_closing_a_shop_that_has_sold_adds_no_step_to_the_setup(shop, browsers):
-    page = close_after_one_order(shop, browsers)
-
-    page.goto("/operator#sales")
+    page = open_page(browsers, shop, "sales", width=390)
 
     expect(page.get_by_role("link", name="Your shop is closed")).to_be_visible()
     steps = page.locator(".setup li").count()

@@ -83,6 +83,14 @@ def test_the_choice_of_no_payment_lasts(start):
     assert not market.change_settings(closed=False)["closed"]
 
 
+def test_only_a_shop_that_has_not_been_open_awaits_its_opening(start):
+    market = start()
+    assert market.ask("get_settings", market.operator)["awaits_opening"]
+    assert market.change_settings(name="Teas")["awaits_opening"]
+    assert not market.change_settings(closed=False, payment="none")["awaits_opening"]
+    assert not market.change_settings(closed=True)["awaits_opening"]
+
+
 def test_existing_shop_stays_open(start):
     market = start(ShopConfig())
     market.wait(market.groups["it"].members["it0"].propose(StartClosed()))

@@ -21,7 +21,7 @@ export function openingSection({ shop, account }) {
     if ((announcement.value ?? null) !== shop.info?.announcement)
       announcement.input.form.requestSubmit();
   };
-  const whileOpen = h("div", {}, closeButton(shop, account, saveAnnouncement));
+  const whileOpen = h("div", {}, closeButton(shop, saveAnnouncement));
   return {
     description:
       "Close the shop before its opening, or for a holiday. Customers can still browse, and see " +

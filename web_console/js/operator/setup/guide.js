@@ -49,12 +49,12 @@ export class SetupGuide {
   }
 
   draw() {
-    const { setup, hasOpened, account, model } = this.progress;
+    const { setup, account, model } = this.progress;
     if (setup === null) return;
     const { closed } = setup.settings;
     const hasStripeKeys = this.shop.info?.stripe !== false;
     const steps = missingSteps(setup, hasStripeKeys);
-    const awaitsOpening = closed && !hasOpened; // Reopening after a holiday is no step.
+    const awaitsOpening = closed && setup.settings.awaits_opening; // Reopening is no step.
     const isComplete = steps.every(({ isAdvice }) => isAdvice) && !awaitsOpening;
     const isShown = account.isOperator && !isComplete && !isGuideDismissed();
     if (isShown) this.#sample.update(model, setup.catalogue?.summary);

@@ -31,8 +31,8 @@ export class NextStep {
   }
 
   get #isNeeded() {
-    const isNew = Boolean(this.shop.info?.closed) && !this.progress.hasOpened;
-    return isNew && this.#isOnOtherView && !isGuideDismissed();
+    const mayBeNew = Boolean(this.shop.info?.closed);
+    return mayBeNew && this.#isOnOtherView && !isGuideDismissed();
   }
 
   /** Follow the owner to a view. @param {string | null} name null after a logout */
@@ -43,7 +43,7 @@ export class NextStep {
 
   #draw() {
     const { setup } = this.progress;
-    this.element.hidden = !setup?.settings.closed || !this.#isNeeded;
+    this.element.hidden = !setup?.settings.awaits_opening || !this.#isNeeded;
     if (setup === null) return;
     const steps = allSteps(setup, this.shop.info?.stripe !== false);
     // A skipped step stays in the guide, but must not keep the owner from the later ones.

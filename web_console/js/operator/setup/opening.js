@@ -9,7 +9,7 @@ import { h } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
 import { attempt, Submission } from "../widgets/requests.js";
-import { loadSetup, rememberOpening } from "./progress.js";
+import { loadSetup } from "./progress.js";
 import { missingSteps, stepLabel } from "./steps.js";
 
 /**
@@ -68,22 +68,14 @@ class NoPaymentField extends CheckboxField {
 }
 
 /** Create the button that closes the shop after a question, and then calls `onClosed`. */
-export function closeButton(
-  /** @type {Shop} */ shop,
-  /** @type {Account} */ account,
-  /** @type {() => void} */ onClosed,
-) {
+export function closeButton(/** @type {Shop} */ shop, /** @type {() => void} */ onClosed) {
   return actionButton("Close the shop", "", () =>
     openFormDialog({
       title: "Close the shop?",
       description:
         "Customers cannot order until you open it again, even when a drop begins. Their carts are kept.",
       confirmLabel: "Close the shop",
-      async send() {
-        // A shop without saved settings is still new, so its orders are only trials.
-        if (shop.info?.settings_version) await attempt(() => rememberOpening(account));
-        await saveClosed(shop, true);
-      },
+      send: () => saveClosed(shop, true),
       done() {
         finish("Your shop is closed.");
         onClosed();

@@ -2,15 +2,11 @@
 // Finds out how far a shop has been set up.
 
 import { api } from "../../lib/api.js";
-import { readStored, writeStored } from "../../lib/storage.js";
 import { Store } from "../../lib/store.js";
 import { DEMO_IDS, isDemoItem } from "../items/demo_items.js";
 import { getItems, getStockSummary } from "../items/item_api.js";
 import { attempt, RequestSequence } from "../widgets/requests.js";
 import { sendsMail } from "../widgets/shop.js";
-
-/** A closed shop with more orders than this has been open before. */
-const TRIAL_ORDERS_MAX = 9;
 
 /**
  * @typedef {{ isOperator: boolean, hasPermission(name: string): boolean }} Account
@@ -54,18 +50,12 @@ async function hasOptions() {
   return Boolean(found?.option_values?.length);
 }
 
-/** Remember that the shop has been open, if it has orders. Call this just before it closes. */
-export async function rememberOpening(/** @type {Account} */ account) {
-  if (!account.hasPermission("orders")) return;
-  const { orders } = await api("GET", "/orders/search?limit=1");
-  if (orders.length > 0) writeStored("setup.opened", true);
-}
-
 /** The facts about the setup, which keep themselves up to date while somebody needs them. */
 export class SetupProgress extends Store {
   /** @type {Setup | null} */
   setup = null;
-  #orderCount = 0; // Counted only until it exceeds TRIAL_ORDERS_MAX.
+  /** Whether the shop has orders. This is only found out while it has no saved settings. */
+  hasOrders = false;
   /** @type {(() => boolean)[]} */
   #needs = [];
   #loads = new RequestSequence();
@@ -90,18 +80,6 @@ export class SetupProgress extends Store {
     this.subscribe(draw);
   }
 
-  get hasOrders() {
-    return this.#orderCount > 0;
-  }
-
-  /**
-   * Whether the shop has been open, which tells a holiday from a shop that has yet to open. It has
-   * if this browser has seen it open and with orders, or with more orders than trials can explain.
-   */
-  get hasOpened() {
-    return readStored("setup.opened", false);
-  }
-
   get #isNeeded() {
     return this.#needs.some((isNeeded) => isNeeded());
   }
@@ -113,21 +91,17 @@ export class SetupProgress extends Store {
     this.#checkedEvent = this.model.inventory;
     await attempt(async () => {
       const setup = await loadSetup(this.account);
-      const { version, closed } = setup.settings;
-      if (version === 0) await this.#countOrders();
-      else if (!this.hasOpened) await attempt(() => this.#countOrders());
+      if (setup.settings.version === 0) await this.#findOrders();
       if (isOutdated()) return;
-      const hasCustomers = this.#orderCount > (closed ? TRIAL_ORDERS_MAX : 0);
-      if (version > 0 && hasCustomers) writeStored("setup.opened", true);
       this.setup = setup;
       this.changed();
     });
   }
 
-  async #countOrders() {
-    if (this.#orderCount > TRIAL_ORDERS_MAX || !this.account.hasPermission("orders")) return;
-    const { orders } = await api("GET", `/orders/search?limit=${TRIAL_ORDERS_MAX + 1}`);
-    this.#orderCount = orders.length;
+  async #findOrders() {
+    if (this.hasOrders || !this.account.hasPermission("orders")) return;
+    const { orders } = await api("GET", "/orders/search?limit=1");
+    this.hasOrders = orders.length > 0;
   }
 
   /** Whether no step about products is left, so that counting them would be wasted. */
