@@ -100,6 +100,7 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
     :ivar ignored: The latest parts of its requests that had no effect, as JSON.
     :ivar holds: 1 if the app may put orders on hold.
     :ivar warned: 1 if the owner has been warned that the token expires.
+    :ivar title: An app's name for people, if ``name`` cannot spell it.
     """
 
     session: str
@@ -115,6 +116,7 @@ class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
     ignored: Annotated[str | None, Since(versions.V10)] = None
     holds: Annotated[int | None, Since(versions.V10)] = None
     warned: Annotated[int, Since(versions.V11)] = 0
+    title: Annotated[str | None, Since(versions.V15)] = None
 
 
 @stored("staff", "username", kept=True)

@@ -38,6 +38,7 @@ class _Approved(msgspec.Struct, frozen=True):
     callback_url: Annotated[str, msgspec.Meta(pattern=r"\Ahttps://[^/\\@\s]+(/|\Z)")]
     payments: bool = False
     holds: bool = False
+    title: str | None = None
 
 
 async def redirect_to_page(request: HttpRequest, _: Mapping[str, str]) -> bytes:
@@ -78,6 +79,7 @@ class AppApproval:
             scope=app.scope,
             payments=app.payments,
             holds=app.holds or None,
+            title=app.title,
         )
         key = await shop.send_once(create, first=True)
         payload = {

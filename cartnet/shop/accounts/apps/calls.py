@@ -6,6 +6,8 @@ from typing import Annotated, Final
 
 import msgspec
 
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash
 from cartnet.shop.accounts.apps import machine
@@ -13,7 +15,7 @@ from cartnet.shop.accounts.apps.machine import AppRefusal, Scope
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import Flag, Timestamp, TokenName
+from cartnet.shop.api.field_types import Flag, SingleLine, Timestamp, TokenName
 
 _Scope = Annotated[Scope, msgspec.Meta(description="read, write or read_write")]
 _Refusals = Annotated[
@@ -26,12 +28,14 @@ class CreateAppKeyArgs(Arguments, frozen=True):
 
     :ivar payments: Lets the app record payments.
     :ivar holds: Lets the app put orders on hold.
+    :ivar title: The name that the list of apps shows, in any script.
     """
 
     name: Logged[TokenName]
     scope: Logged[_Scope]
     payments: Logged[Flag] = False
     holds: Flag | None = None
+    title: Annotated[SingleLine, Since(versions.V15)] | None = None
     token: Trusted[Hash] | None = None
     app_key: Trusted[Hash] | None = None
     salt: Trusted[Hash] | None = None

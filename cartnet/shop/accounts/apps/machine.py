@@ -62,6 +62,7 @@ class App(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar refusals: Its latest requests that the shop refused.
     :ivar ignored: The parts of its latest requests that had no effect.
     :ivar holds: Whether it may put orders on hold.
+    :ivar title: Its name for people, if it was given one.
     """
 
     name: str
@@ -72,6 +73,7 @@ class App(msgspec.Struct, frozen=True, omit_defaults=True):
     refusals: tuple[AppRefusal, ...]
     ignored: tuple[AppRefusal, ...] = ()
     holds: bool = False
+    title: str | None = None
 
 
 class Apps(msgspec.Struct, frozen=True):
@@ -101,6 +103,7 @@ class CreateAppKey(KeyedCommand, frozen=True, tag="create_app_key"):
     app_key: str
     salt: str
     holds: Annotated[bool | None, Since(versions.V10)] = None
+    title: Annotated[str | None, Since(versions.V15)] = None
 
 
 class ChangeApp(KeyedCommand, frozen=True, tag="change_app"):
@@ -147,7 +150,8 @@ def _describe(row: ApiTokenRow) -> App:
     )
     scope, payments = cast("Scope", row.scope), "payments" in row.rights.split()
     times = row.created_at, row.used_at
-    return App(row.name, scope, payments, *times, refusals, ignored, bool(row.holds))
+    holds = bool(row.holds)
+    return App(row.name, scope, payments, *times, refusals, ignored, holds, row.title)
 
 
 def _create(
@@ -162,7 +166,9 @@ def _create(
         return _OLDER_PROCESSES
     rights = "catalogue orders payments" if command.payments else "catalogue orders"
     key = command.app_key, command.salt, command.scope
-    row = ApiTokenRow(command.token, command.name, rights, now, _NEVER, *key)
+    row = ApiTokenRow(
+        command.token, command.name, rights, now, _NEVER, *key, title=command.title
+    )
     if command.holds:
         row = msgspec.structs.replace(row, holds=1)
     with watch_token(tables, index, now, command.name):

@@ -126,19 +126,7 @@ export class Customers {
 
   #showResults(customers, text) {
     if (!customers.size) {
-      setChildren(
-        this.results,
-        h(
-          "p",
-          { class: "card-pad muted" },
-          !text
-            ? "Customers appear here once they have ordered with an email address or an account."
-            : [
-                "No customers match your search. ",
-                this.account.hasPermission("orders") && otherPlaces(text),
-              ],
-        ),
-      );
+      setChildren(this.results, h("p", { class: "card-pad muted" }, this.#explainNoResults(text)));
       return;
     }
     setChildren(
@@ -154,6 +142,17 @@ export class Customers {
       ),
     );
     if (text) announce(`${plural(customers.size, "customer")} found.`);
+  }
+
+  #explainNoResults(text) {
+    if (!text)
+      return "Customers appear here once they have ordered with an email address or an account.";
+    if (this.account.hasPermission("orders"))
+      return ["No customers match your search. ", otherPlaces(text)];
+    return (
+      "No account has this username. To search by name, email address or phone number, " +
+      "you also need the permission Orders."
+    );
   }
 }
 

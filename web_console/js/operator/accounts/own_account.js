@@ -46,14 +46,14 @@ export function changePassword(onchange = () => {}) {
         autocomplete: "current-password",
         missing: "Enter your current password.",
       }),
-      passwordField("next", "New password", {
+      passwordField("new_password", "New password", {
         missing: "Enter a new password.",
         hint: "At least 8 characters. A phrase of several words is easy to remember.",
       }),
       again,
     ],
     confirmLabel: "Change password",
-    send: ({ password, next, again: repeated }, { key }) => {
+    send: ({ password, new_password: next, again: repeated }, { key }) => {
       if (next !== repeated) throw new ApiError("bad_request", "The new passwords do not match.");
       const body = { password, new_password: next, refuse_common: true };
       return api("POST", "/account/password", { body, key });

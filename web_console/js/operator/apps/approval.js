@@ -6,7 +6,7 @@ import { h, setChildren } from "../../lib/dom.js";
 import { parseUrl } from "../../lib/input.js";
 import { openReviewWarning } from "../orders/restore_review.js";
 import { errorNotice } from "../widgets/error_notice.js";
-import { findFreeName, holdsField, paymentsField, SCOPES } from "./app_fields.js";
+import { holdsField, nameApp, paymentsField, SCOPES } from "./app_fields.js";
 
 const TIMEOUT_MS = 120_000;
 
@@ -71,7 +71,7 @@ export class AppApproval {
     this.#isBusy = true;
     button.setAttribute("aria-busy", "true");
     try {
-      const body = { ...fields, name: await findFreeName(title) };
+      const body = { ...fields, ...(await nameApp(title)) };
       await api("POST", "/apps/approve", { body, timeout: TIMEOUT_MS });
       return true;
     } catch (error) {

@@ -11,7 +11,7 @@ import { SelectField } from "../widgets/fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { Poller } from "../widgets/poller.js";
 import { section, table } from "../widgets/sections.js";
-import { findFreeName, holdsField, paymentsField, SCOPES } from "./app_fields.js";
+import { holdsField, nameApp, paymentsField, SCOPES } from "./app_fields.js";
 
 /** The Apps view. */
 export class Apps {
@@ -76,15 +76,16 @@ export class Apps {
     this.problem.replaceChildren();
     if (JSON.stringify(apps) === this.#shown) return; // Redrawing would lose the focus.
     this.#shown = JSON.stringify(apps);
-    const rows = apps.map(({ name, scope, payments, holds, used_at: usedAt }) => [
-      wrapped(name),
+    const rows = apps.map(({ name, title, scope, payments, holds, used_at: usedAt }) => [
+      [wrapped(title ?? name), title && h("p", { class: "hint" }, `Recorded as ${name}`)],
       `${SCOPES[scope]}${payments ? ", with payments" : ""}${holds ? ", holds orders" : ""}`,
       usedAt === null ? "Never" : this.shop.formatDateTime(usedAt),
       h(
         "div",
         { class: "row-s" },
-        scope !== "read" && rowButton("Change", name, () => this.#change(name, holds)),
-        rowButton("Disconnect", name, () => this.#disconnect(name)),
+        scope !== "read" &&
+          rowButton("Change", title ?? name, () => this.#change(name, title, holds)),
+        rowButton("Disconnect", title ?? name, () => this.#disconnect(name, title)),
       ),
     ]);
     showTable(this.list, "Apps", ["Name", "Access", "Last used", ""], rows);
@@ -100,7 +101,7 @@ export class Apps {
    */
   #showRequests(parent, label, apps, list) {
     const rows = apps
-      .flatMap((app) => (app[list] ?? []).map((each) => ({ name: app.name, ...each })))
+      .flatMap((app) => (app[list] ?? []).map((each) => ({ name: app.title ?? app.name, ...each })))
       .sort((a, b) => b.at - a.at)
       .map(({ name, at, request, message }) => [
         name,
@@ -112,7 +113,7 @@ export class Apps {
   }
 
   #connect() {
-    let name = "";
+    let names = { name: "" };
     openFormDialog({
       title: "Connect an app",
       notice: openReviewWarning(),
@@ -124,23 +125,23 @@ export class Apps {
       ],
       confirmLabel: "Create key",
       send: async ({ title, scope, payments, holds }, { key, isRetry }) => {
-        if (!isRetry || !name) name = await findFreeName(title);
+        if (!isRetry || !names.name) names = await nameApp(title);
         return api("POST", "/apps", {
-          body: { name, scope, payments, ...(holds && { holds }) },
+          body: { ...names, scope, payments, ...(holds && { holds }) },
           key,
         });
       },
-      done: (key) => this.#showKey(key),
+      done: (key) => this.#showKey({ ...key, ...names }),
     });
   }
 
-  /** @param {Api.NewAppKey} key */
+  /** @param {Api.NewAppKey & { title?: string }} key */
   #showKey(key) {
     this.poller.start();
     const values = { "Consumer key": key.consumer_key, "Consumer secret": key.consumer_secret };
     const close = () => dialog.close();
     const dialog = openDialog({
-      title: `New key: ${key.name}`,
+      title: `New key: ${key.title ?? key.name}`,
       body: [
         h(
           "p",
@@ -159,10 +160,10 @@ export class Apps {
     dialog.addEventListener("cancel", (/** @type {Event} */ event) => event.preventDefault());
   }
 
-  /** @type {(name: string, allowed?: boolean) => void} */
-  #change(name, allowed) {
+  /** @type {(name: string, title?: string | null, allowed?: boolean) => void} */
+  #change(name, title, allowed) {
     openFormDialog({
-      title: `Change ${name}`,
+      title: `Change ${title ?? name}`,
       fields: [holdsField(allowed)],
       confirmLabel: "Save",
       send: (body, { key }) => api("PATCH", `/apps/${encodeURIComponent(name)}`, { body, key }),
@@ -173,10 +174,10 @@ export class Apps {
     });
   }
 
-  /** @param {string} name */
-  #disconnect(name) {
+  /** @type {(name: string, title?: string | null) => void} */
+  #disconnect(name, title) {
     openFormDialog({
-      title: `Disconnect ${name}?`,
+      title: `Disconnect ${title ?? name}?`,
       description:
         "Its key stops working at once, and its webhooks are removed. " +
         "Orders that it holds stay on hold until you release them.",

@@ -4,7 +4,7 @@ import { newIdempotencyKey } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
-import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
+import { errorMessage, showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { awaitsConfirmation, openPaymentsDialog } from "./bulk_payments.js";
@@ -214,7 +214,7 @@ export class OrderSelection {
     const [updated, errors] = [[], []];
     for (const order of orders) {
       const listError = (error) =>
-        errors.push(h("li", {}, `Order ${orderName(order)}: ${error.message}`));
+        errors.push(h("li", {}, `Order ${orderName(order)}: ${errorMessage(error)}`));
       await attempt(async () => {
         updated.push(await action(order));
         this.#ids.delete(order.id);

@@ -10,8 +10,8 @@ import { toast } from "../../lib/toast.js";
 import { isTracked, itemUrl, pictureUrl } from "../items/item_api.js";
 import { stockWords } from "../items/item_picker.js";
 import { optionsOf, titleOf, variantName } from "../items/item_values.js";
+import { errorMessage } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
-import { capitalise } from "../widgets/words.js";
 
 let dismissUndo = () => {}; // Dismisses the undo toast. Only the last change can be undone.
 
@@ -264,7 +264,7 @@ export class ItemRow {
       if (error.code === undefined) throw error;
       const text = error.outcomeUnknown
         ? "The change may not have been saved."
-        : capitalise(error.message).replace(/\.?$/, ".");
+        : errorMessage(error).replace(/\.?$/, ".");
       // Retrying is safe, because `write` reuses its idempotency key.
       this.#showError(
         text,

@@ -7,6 +7,7 @@ import {
   SOCIAL_LINKS_MAX,
 } from "../../../generated/constants.js";
 import { h, icon, setText } from "../../lib/dom.js";
+import { gettext, inLanguage } from "../../lib/i18n.js";
 import { categoryUrl } from "../arranging/category_redirects.js";
 import { FieldGroup, FieldList, fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { TextField } from "../widgets/form_dialog.js";
@@ -77,10 +78,10 @@ export function menuSection({ draft }) {
     async opened() {
       const none = { paths: [], isComplete: false }; // Typing an address still works.
       const { paths, isComplete } = await loadCategories().catch(() => none);
+      const lists = await inLanguage(draft.language ?? "en", listTargets).catch(listTargets);
       targets.hasAllCategories = isComplete;
       targets.pages = [
-        { label: "All products", path: "/products" },
-        { label: "Offers", path: "/offers" },
+        ...lists,
         ...paths.map(categoryTarget),
         ...(draft.pages ?? []).map(({ name, url }) => ({ label: name, path: url })),
       ].filter(({ path }) => path.startsWith("/"));
@@ -191,6 +192,13 @@ class PathField extends TextField {
 function decode(text = "") {
   const escaped = text.replace(/[&+]/g, encodeURIComponent);
   return new URLSearchParams(`t=${escaped}`).get("t") ?? "";
+}
+
+function listTargets() {
+  return [
+    { name: "All products", label: gettext("All products"), path: "/products" },
+    { name: "Offers", label: gettext("Offers"), path: "/offers" },
+  ];
 }
 
 function categoryTarget(/** @type {string} */ name) {

@@ -4,6 +4,13 @@ import { h, setChildren } from "../../lib/dom.js";
 import { icon } from "./icons.js";
 import { capitalise } from "./words.js";
 
+/** The API's phrases about invalid values, each with the words that staff read instead. */
+const PLAIN_WORDS = [
+  ["must be a string of", "must have"],
+  ["must be an integer", "must be a whole number"],
+  ["ends_at must be later than starts_at", "the end must be later than the start"],
+];
+
 /**
  * Create a notice with the error's message and request id. Unless the request was a `read`, it also
  * warns if the request may have succeeded anyway.
@@ -39,8 +46,22 @@ export function showReadErrorIn(element) {
   return (error) => setChildren(element, errorNotice(error, { read: true }));
 }
 
-function errorMessage({ code, message, details }) {
-  if (code !== "unavailable" || !details.group) return capitalise(message);
+/**
+ * Return an error's message in words for staff, without the API's name for the argument at fault.
+ *
+ * @param {{ code: string, message: string, details: { field?: string, group?: string } }} error
+ * @param {string} [subject] what to call that argument; by default, its name is spelt as words
+ */
+export function errorMessage({ code, message, details }, subject) {
+  if (code === "unavailable" && details.group) return outageMessage(details);
+  const text = PLAIN_WORDS.reduce((text, [from, to]) => text.replace(from, to), message);
+  const path = details.field ?? text.match(/^[a-z]+(_[a-z]+)+(?= must )/)?.[0];
+  if (!path || !text.startsWith(`${path} `)) return capitalise(text);
+  const name = path.split(".").findLast((/** @type {string} */ part) => !/^\d+$/.test(part));
+  return capitalise((subject ?? name.replaceAll("_", " ")) + text.slice(path.length));
+}
+
+function outageMessage(details) {
   const part = details.group === "it" ? "the inventory" : details.group;
   return `Part of the shop (${part}) is not responding. Try again when it is back.`;
 }

@@ -2,10 +2,9 @@
 
 import { openDialog } from "../../lib/dialog.js";
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
-import { errorNotice } from "./error_notice.js";
+import { errorMessage, errorNotice } from "./error_notice.js";
 import { IdempotencyKeys } from "./idempotency.js";
 import { Submission } from "./requests.js";
-import { capitalise } from "./words.js";
 
 let lastId = 0;
 
@@ -138,11 +137,8 @@ function showError({ input, error }, text) {
 }
 
 /** Show an API error at the field that it names, without the field's name in the API. */
-export function showFieldError(field, { message, details }) {
-  const problem = message.startsWith(`${details.field} `)
-    ? `This${message.slice(details.field.length)}`
-    : capitalise(message);
-  field.showError(problem.replace(/\.?$/, "."));
+export function showFieldError(field, error) {
+  field.showError(errorMessage(error, "This").replace(/\.?$/, "."));
 }
 
 /**
