@@ -9,7 +9,12 @@ import { icon } from "../widgets/icons.js";
 import { attempt, attemptAsBusy, RequestSequence } from "../widgets/requests.js";
 import { awaitsConfirmation, openPaymentsDialog } from "./bulk_payments.js";
 import { isPickup, listOrders, orderName } from "./order_labels.js";
-import { loadWithdrawalWarnings, openShippingDialog, partnerWarning } from "./shipping_dialog.js";
+import {
+  describeBilling,
+  loadWithdrawalWarnings,
+  openShippingDialog,
+  partnerWarning,
+} from "./shipping_dialog.js";
 import { isHeldFor, mayShip, partnersOf, problemHolds } from "./shipping_holds.js";
 import { setDelivery } from "./steps/delivery_steps.js";
 
@@ -180,7 +185,7 @@ export class OrderSelection {
       notice: [partnerWarning(orders), pickupWarning(pickups), notice],
       description:
         "Customers will see that their order has shipped, and get an email if email is set up. " +
-        "You can add a tracking number on each order's page.",
+        `You can add a tracking number on each order's page. ${describeBilling(orders)}`,
       confirmLabel: "Mark as shipped",
       send: () => this.#mark(orders, "shipped"),
       done: (shipped) => {
