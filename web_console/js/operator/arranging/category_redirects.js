@@ -74,12 +74,14 @@ function categoryAt(/** @type {string} */ address) {
 
 /** Remove any redirect from a category that is in use again, so that no loop can form. */
 export async function removeCategoryRedirect(/** @type {string} */ category) {
-  const source = categoryUrl(category);
-  await attempt(async () => {
-    const { redirects } = await api("GET", `/redirects?search=${encodeURIComponent(source)}`);
-    if (redirects.some((each) => each.source === source))
-      await api("POST", "/redirects/remove", { body: { source } });
-  });
+  await attempt(() => removeRedirect(categoryUrl(category)));
+}
+
+/** Remove the redirect from an address, if there is one. */
+export async function removeRedirect(/** @type {string} */ source) {
+  const { redirects } = await api("GET", `/redirects?search=${encodeURIComponent(source)}`);
+  if (redirects.some((each) => each.source === source))
+    await api("POST", "/redirects/remove", { body: { source } });
 }
 
 /**

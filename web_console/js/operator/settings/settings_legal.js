@@ -7,78 +7,194 @@ import {
   SLUG_CHARACTERS_MAX,
 } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
+import { confirmDialog } from "../../lib/dialog.js";
 import { h, icon, setChildren } from "../../lib/dom.js";
 import { inLanguage } from "../../lib/i18n.js";
 import { pageTitles } from "../../lib/page_titles.js";
 import { FieldGroup, FieldList, fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { showFieldError, TextField } from "../widgets/form_dialog.js";
 import { MARKDOWN_HINT, showPreview } from "../widgets/markdown_preview.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, RequestSequence } from "../widgets/requests.js";
+import { PageChanges, PREFIX, readPage } from "./page_changes.js";
 import { linkField } from "./settings_checkout.js";
 
-/** The start of an own page's address, which is also its path in the API. */
-const PREFIX = "/pages/";
 const TEXT_BYTES_MAX = HTTP_BODY_BYTES_MAX - 1024; // A request also needs room for the title.
 const NOT_LOADED = "The text could not be loaded. Reload the page to edit it.";
+const ADDRESS_TAKEN = "Another page has this address.";
+const BOTH_EDITED =
+  "Someone else has changed this text. Copy what you need from theirs, and choose which to keep.";
+
+/** The key under which an edited link refers to its row. JSON leaves it out. */
+const ROW = Symbol("row");
+
+/** The ways to recognise the row of a saved link, best first. */
+const ROW_MATCHES = [
+  (row, { url }) => row.origin?.url === url,
+  (row, { name }) => row.origin?.name === name,
+  (row, { url }) => row.value.url === url,
+];
 
 export function legalSection({ draft }) {
   const pages = new PagesField(draft);
-  const accept = new SelectField("accept", "Page that customers must accept at checkout", []);
+  const accept = new AcceptField(pages);
+  // The pages' contents are no setting, but they are edited, checked and discarded like one.
+  const contents = {
+    name: "contents",
+    element: pages.element,
+    get value() {
+      return pages.unsavedContents;
+    },
+    read: () => pages.read(),
+    showValue: () => pages.discardContents(),
+  };
+  let changes;
   return {
     description:
       "Most countries require a legal notice, terms and a privacy policy. Write them here, or " +
       "link to another site. They appear in the shop's footer.",
-    fields: [pages, accept],
+    fields: [contents, pages, accept],
     content: [pages.element, accept.element],
     update() {
-      // A page that was renamed or removed stays selected, so that saving asks for another.
-      const names = pages.value.map(({ name }) => name);
-      const choices = [...new Set([...names, accept.value].filter(Boolean))];
-      accept.setChoices([[undefined, "None"], ...choices.map((name) => [name, name])]);
-      accept.element.hidden = choices.length === 0;
+      accept.followPages();
       pages.suggest();
     },
-    complete: (changes) =>
-      changes.pages && { pages: changes.pages.map(({ name, url }) => ({ name, url })) },
-    afterSave: (entered) => entered.pages && pages.saveTexts(entered.pages),
+    complete(_, saved) {
+      changes = pages.listChanges();
+      const menu = changes.updateMenu(saved.menu);
+      return { contents: undefined, pages: pages.value, accept: accept.value ?? null, menu };
+    },
+    async beforeSave(saved) {
+      // With outdated links, saving fails anyway, and the form then catches up with them.
+      if ((await api("GET", "/settings")).version === saved.version) await changes.prepare();
+    },
+    async afterSave() {
+      await changes.finish();
+      for (const edit of changes.edits) edit.editor.markSaved(edit);
+    },
   };
 }
 
-/** The setting `pages`. In its value, an own page that must be written also has a `text`. */
+/** The setting `accept`. It stores a name, but stays with the chosen page if that is renamed. */
+class AcceptField extends SelectField {
+  #row;
+
+  constructor(pages) {
+    super("accept", "Page that customers must accept at checkout", []);
+    this.pages = pages;
+    this.input.addEventListener("input", () => this.showValue(this.value));
+  }
+
+  showValue(name) {
+    super.showValue(name);
+    const rows = name ? this.pages.rows : [];
+    this.#row =
+      rows.find(({ value }) => value.name === name) ??
+      rows.find(({ origin }) => origin?.name === name);
+  }
+
+  followPages() {
+    const { rows, value } = this.pages;
+    const chosen = this.#row ? rows.find((row) => row === this.#row)?.value.name : this.value;
+    const names = [...new Set([...value.map(({ name }) => name), chosen].filter(Boolean))];
+    this.setChoices([[undefined, "None"], ...names.map((name) => [name, name])]);
+    if (chosen !== this.value) super.showValue(chosen);
+    this.element.hidden = names.length === 0;
+  }
+}
+
+/** The setting `pages`. Its value has only the links, but its rows also edit the texts. */
 class PagesField extends FieldList {
-  texts = new Map(); // The last known text of each own page, by address.
-  unlinked = null; // The stored pages that the saved setting does not name; null until loaded.
-  #linked = [];
+  removed = []; // The rows of the stored pages that saving will remove.
+  #unlinked = []; // The stored pages that the saved setting does not name.
   #suggestions = h("div", { class: "row-s", role: "group", "aria-label": "Suggested pages" });
 
   constructor(draft) {
-    super("pages", {
-      addLabel: "Link to a page",
-      removeLabel: "Remove page",
-      createRow: (removeButton) => new PageRow(this, removeButton),
-    });
+    super("pages", { addLabel: "Link to a page", createRow: () => new PageRow(this) });
     this.draft = draft;
     const write = () => this.add([{ url: PREFIX, text: "" }]);
     this.buttons.prepend(button([icon("plus"), "Write a page"], write));
     this.element.append(this.#suggestions);
   }
 
-  showValue(links) {
-    super.showValue(links);
-    this.#linked = links.map(({ url }) => url);
-    this.loadUnlinked();
+  get unsavedContents() {
+    const drafts = this.rows.map((row) => row.draft).filter((text) => text !== undefined);
+    return { drafts, removed: this.removed.map(({ origin }) => origin.url) };
   }
 
-  loadUnlinked() {
-    api("GET", "/pages").then(
-      ({ pages }) => {
-        this.unlinked = pages
-          .map(({ slug, title }) => ({ name: title, url: PREFIX + slug }))
-          .filter(({ url }) => !this.#linked.includes(url));
-        this.suggest();
-      },
-      () => {}, // Only a new address needs the list, and its check tries again.
-    );
+  discardContents() {
+    this.removed = [];
+    for (const row of this.rows) row.discardDraft();
+  }
+
+  listChanges() {
+    const edits = this.rows.filter((row) => row.isChanged).map((row) => row.change);
+    const removals = this.removed
+      .map(({ change }) => ({ ...change, url: change.origin.url }))
+      .filter(({ url }) => !this.value.some((link) => link.url === url));
+    return new PageChanges(edits, removals);
+  }
+
+  /**
+   * Show the saved links, or their merge with the edited ones. A page keeps its row, and thus its
+   * draft, even if someone else has renamed, moved or removed it.
+   */
+  showValue(links, settings) {
+    const spare = new Set([...this.rows, ...this.removed]);
+    const rows = links.map((link) => link[ROW]);
+    for (const row of rows) spare.delete(row);
+    for (const matches of ROW_MATCHES)
+      for (const [index, link] of links.entries()) {
+        rows[index] ??= [...spare].find((row) => matches(row, link));
+        spare.delete(rows[index]);
+      }
+    for (const [index, link] of links.entries()) {
+      rows[index] ??= new PageRow(this);
+      rows[index].showLink(link, link[ROW] ? rows[index].origin : link);
+    }
+    const orphans = this.rows.filter((row) => spare.has(row) && row.draft !== undefined);
+    this.#arrange([...rows, ...orphans]);
+    this.#loadUnlinked(settings.pages);
+  }
+
+  #arrange(rows) {
+    const isSame = rows.length === this.rows.length && rows.every((r, i) => r === this.rows[i]);
+    if (!isSame) this.showRows(rows); // That would take the focus away.
+  }
+
+  async askToRemove(row) {
+    const isStored = isOwn(row.origin?.url);
+    const isAccepted = this.draft.accept && this.draft.accept === row.value.name;
+    if (row.origin || row.draft) {
+      const lost = isStored ? "its text and its links in the footer and the menu are" : "it is";
+      const confirmed = await confirmDialog({
+        title: `Remove “${row.value.name ?? row.origin?.name ?? "New page"}”?`,
+        text:
+          (row.origin
+            ? `When you save, ${lost} removed from the shop.`
+            : "Its text will be lost.") +
+          (isAccepted ? " Customers will no longer have to accept a page at checkout." : ""),
+        confirmLabel: "Remove page",
+        danger: true,
+      });
+      if (!confirmed) return;
+    }
+    if (isStored) this.removed.push(row);
+    this.#arrange(this.rows.filter((each) => each !== row));
+    this.addButton.focus();
+    reportEdit(this.element);
+  }
+
+  restore(row) {
+    this.removed = this.removed.filter((each) => each !== row);
+    this.#arrange([...this.rows, row]);
+  }
+
+  async #loadUnlinked(linked) {
+    const { pages = [] } = (await attempt(() => api("GET", "/pages"))) ?? {};
+    this.#unlinked = pages
+      .map(({ slug, title }) => ({ name: title, url: PREFIX + slug }))
+      .filter((page) => !linked.some(({ url }) => url === page.url));
+    this.suggest();
   }
 
   /** Offer the stored pages without a link, and the usual titles in the shop's language. */
@@ -92,7 +208,7 @@ class PagesField extends FieldList {
     });
     const taken = this.value;
     const offers = [];
-    for (const page of [...(this.unlinked ?? []), ...usual])
+    for (const page of [...this.#unlinked, ...usual])
       if (![...taken, ...offers].some(({ name, url }) => name === page.name || url === page.url))
         offers.push(page);
     const state = JSON.stringify(offers);
@@ -110,27 +226,29 @@ class PagesField extends FieldList {
     this.add([page]);
     this.rows.at(-1).text.input.focus();
   }
-
-  /** Write the pages that were edited, and then delete those that lost their link. */
-  async saveTexts(links) {
-    for (const { name, url, text } of links.filter((link) => link.text !== undefined)) {
-      await api("PUT", url, { body: { title: name, text } });
-      this.texts.set(url, text);
-    }
-    const urls = links.map(({ url }) => url);
-    for (const url of this.#linked.filter((each) => isOwn(each) && !urls.includes(each)))
-      await api("DELETE", url).catch((error) => {
-        if (error.code !== "not_found") throw error;
-      });
-    this.#linked = urls;
-  }
 }
 
-/** The fields of one page. A row is reused, so it has those of both kinds. */
+/** The fields of one page, which is either the shop's own or a link to another site. */
 class PageRow extends FieldGroup {
-  #source = {}; // The page as it was before any edits. Its text is missing until it is loaded.
+  origin; // The page's name and address before the edits, unless it is new.
+  #base; // The stored text that the user has seen, once it is loaded.
+  #isEdited = false;
+  #written = new Set(); // The address and text of each write since the last complete save.
+  #loads = new RequestSequence();
+  #theirs = new TextField("", "Their text", { lines: 10, readonly: true });
+  #comparison = h(
+    "div",
+    { class: "stack-s", hidden: true },
+    this.#theirs.element,
+    h(
+      "div",
+      { class: "row-s" },
+      button("Keep my text", () => this.#resolve(this.text.input.value), "small"),
+      button("Use their text", () => this.#resolve(this.#theirs.input.value), "small"),
+    ),
+  );
 
-  constructor(list, removeButton) {
+  constructor(list) {
     const name = new TextField("name", "Page name", { missing: "Enter a name." });
     const link = linkField("url", "Link", { missing: "Enter the page's address." });
     const address = new TextField("url", "Address in the shop", {
@@ -149,8 +267,13 @@ class PageRow extends FieldGroup {
         button("Preview", () => this.#preview(), "small"),
       ),
     );
+    const label = { "aria-label": "Remove page", title: "Remove page" };
+    const onclick = () => list.askToRemove(this);
+    const remove = { type: "button", class: "button quiet icon-only", ...label, onclick };
     const content = h("div", { class: "stack" }, fieldRow(name, link, address), text.element);
-    super([name, link, address, text], h("div", { class: "removable" }, content, removeButton));
+    const element = h("div", { class: "removable" }, content, h("button", remove, icon("trash")));
+    super([name, link, address, text], element);
+    content.append(this.#comparison);
     Object.assign(this, { list, title: name, link, address, text });
     name.input.addEventListener("input", () => {
       if (this.followsName) address.showValue(addressOf(name.value ?? ""));
@@ -158,13 +281,18 @@ class PageRow extends FieldGroup {
     address.input.addEventListener("input", () => {
       this.followsName = false;
     });
+    text.input.addEventListener("input", () => {
+      this.#isEdited = text.input.value !== this.#base || this.#written.size > 0;
+    });
   }
 
   get value() {
-    const name = this.title.value;
-    if (this.text.element.hidden) return { name, url: this.link.value };
-    const page = { name, url: this.address.value };
-    return this.#isEdited ? { ...page, text: this.#markdown } : page;
+    const url = (this.#isOwn ? this.address : this.link).value;
+    return { name: this.title.value, url, [ROW]: this };
+  }
+
+  get #isOwn() {
+    return !this.text.element.hidden;
   }
 
   /** The text, without the control characters that come with pasting from a PDF. */
@@ -172,60 +300,133 @@ class PageRow extends FieldGroup {
     return this.text.input.value.replace(/[^\P{Cc}\t\n]/gu, " ");
   }
 
-  get #isEdited() {
-    const { name, url, text = "" } = this.#source;
-    const isSame =
-      name === this.title.value && url === this.address.value && text === this.text.input.value;
-    return this.isNew || !isSame;
+  /** The text, if it was edited. */
+  get draft() {
+    return this.#isEdited ? this.#markdown : undefined;
   }
 
-  /** Show a link. Only a page that is not stored yet comes with a `text`. */
+  get isChanged() {
+    const { name, url } = this.value;
+    return (
+      this.#isOwn && (this.#isEdited || name !== this.origin?.name || url !== this.origin?.url)
+    );
+  }
+
+  get change() {
+    return {
+      ...this.value,
+      origin: this.origin,
+      base: this.#base,
+      draft: this.draft,
+      editor: this,
+    };
+  }
+
+  /** Show an added page. One that is not stored yet comes with a `text`. */
   showValue(page) {
-    const own = isOwn(page.url);
-    this.isNew = this.followsName = page.text !== undefined;
-    this.#source = { text: this.list.texts.get(page.url), ...page };
-    super.showValue(this.#source);
+    if (page.text !== undefined) this.#showStored(page.text);
+    this.showLink(page, page.url && page.text === undefined ? page : undefined);
+    this.followsName = !this.origin;
+  }
+
+  showLink({ name, url }, origin) {
+    const own = isOwn(url);
+    this.origin = origin;
+    this.followsName = false;
+    this.title.showValue(name);
+    (own ? this.address : this.link).showValue(url);
     this.link.element.hidden = own;
     this.address.element.hidden = this.text.element.hidden = !own;
-    this.text.input.readOnly = this.#source.text === undefined;
-    if (own && !this.isNew) this.#load(this.#source);
+    this.text.input.readOnly = this.#base === undefined;
+    if (own && origin) this.#load(origin.url);
   }
 
-  async #load(source) {
-    let text = "";
-    try {
-      text = (await api("GET", source.url)).text.replace(/\r\n?/g, "\n"); // As a textarea does.
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      if (error.code !== "not_found") {
-        if (source === this.#source && source.text === undefined) this.text.showError(NOT_LOADED);
-        return;
-      }
-    }
-    this.list.texts.set(source.url, text);
-    if (source !== this.#source || this.text.input.value !== (source.text ?? "")) return;
-    source.text = text;
+  async #load(url) {
+    const isOutdated = this.#loads.start();
+    const page = await attempt(() => readPage(url));
+    if (isOutdated() || this.#isEdited) return;
+    if (page !== undefined) this.#showStored(page?.text ?? "");
+    else if (this.#base === undefined) this.text.showError(NOT_LOADED);
+  }
+
+  #showStored(text) {
+    this.#base = text;
+    this.#isEdited = false;
+    this.#comparison.hidden = true;
     this.text.showValue(text);
     this.text.input.readOnly = false;
+  }
+
+  discardDraft() {
+    if (this.#isEdited) this.#showStored(this.#base);
+  }
+
+  /** Continue from a change that has been saved completely. */
+  markSaved({ name, url, draft }) {
+    this.origin = { name, url };
+    this.#base = draft ?? this.#base;
+    this.#written.clear();
+  }
+
+  recordWrite(url, text) {
+    this.#written.add(`${url} ${text}`);
+  }
+
+  /** Return whether a stored text comes from this row, or belongs to a page that is being removed. */
+  mayReplace(url, text) {
+    const isRemoved = ({ change }) => change.origin.url === url && change.base === text;
+    return this.#written.has(`${url} ${text}`) || this.list.removed.some(isRemoved);
+  }
+
+  refuseAddress() {
+    this.#refuse("url", ADDRESS_TAKEN);
+  }
+
+  refuseText(theirs) {
+    this.#theirs.showValue(theirs);
+    this.#comparison.hidden = false;
+    this.#refuse("text", BOTH_EDITED);
+  }
+
+  refuseRemoval(theirs) {
+    this.list.restore(this);
+    this.#showStored(theirs);
+    this.#refuse("text", "Someone else has changed this text. Read it before you remove the page.");
+  }
+
+  refuseRevival() {
+    this.#base = "";
+    this.#isEdited = true;
+    this.#refuse("text", "Someone else has removed this page. Save again to bring it back.");
+  }
+
+  /** End the attempt to save with an error, which the form shows at a field of this row. */
+  #refuse(name, message) {
     reportEdit(this.element);
+    const field = `pages.${this.list.rows.indexOf(this)}.${name}`;
+    throw new ApiError("conflict", message, { details: { field } });
+  }
+
+  /** End a conflict with the text that will replace the other person's. */
+  #resolve(text) {
+    this.#showStored(this.#theirs.input.value);
+    this.text.showValue(text);
+    this.text.input.focus();
+    reportEdit(this.text.input);
   }
 
   #checkAddress(url) {
     if (!new RegExp(`^${PREFIX}${SLUG}$`).test(url))
       return "Enter an address such as /pages/terms, with only a-z, 0-9 and hyphens in its name.";
-    if (!this.isNew && url === this.#source.url) return null;
-    if (this.list.unlinked === null) {
-      this.list.loadUnlinked();
-      return "Could not check whether this address is free. Save again in a moment.";
-    }
-    const others = this.list.rows.filter((row) => row !== this).map(({ value }) => value);
-    const isTaken = [...others, ...this.list.unlinked].some((page) => page.url === url);
-    return isTaken && "Another page has this address.";
+    // If pages swapped their addresses, a save that fails halfway would lose a text.
+    const isTaken = (row) => row !== this && [row.value.url, row.origin?.url].includes(url);
+    return this.isChanged && this.list.rows.some(isTaken) && ADDRESS_TAKEN;
   }
 
   #checkText(text) {
-    if (!this.#isEdited) return null;
-    if (this.#source.text === undefined) return NOT_LOADED;
+    if (!this.isChanged) return null;
+    if (this.#base === undefined) return NOT_LOADED;
+    if (!this.#comparison.hidden) return BOTH_EDITED;
     if (text === "") return "Write the page's text.";
     const isLong =
       [...this.#markdown].length > PAGE_CHARACTERS_MAX ||
@@ -234,7 +435,7 @@ class PageRow extends FieldGroup {
   }
 
   async #preview() {
-    if (this.text.read() === null) return this.text.input.focus();
+    if (this.#comparison.hidden && this.text.read() === null) return this.text.input.focus();
     const showError = (error) => {
       showFieldError(this.text, error);
       this.text.input.focus();

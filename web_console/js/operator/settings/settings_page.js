@@ -24,8 +24,8 @@ const toJson = (value) => JSON.stringify(value ?? (value === null ? "invalid" : 
  * `description`, `content`, and `fields` that are named after their settings. It may also return
  * `opened()`, which runs whenever the view is opened; `update(saved)`, which runs after every edit;
  * `complete(changes, saved)`, which returns further settings to save; `alsoSaves`, the names of those
- * that have no field; `afterSave(entered)`, which stores anything that is not a setting; and `below`,
- * an element to show under the form.
+ * that have no field; `beforeSave(saved)` and `afterSave()`, which store anything that is not a
+ * setting; and `below`, an element to show under the form.
  */
 export class SettingsPage {
   #saved = null; // The settings as the server last returned them.
@@ -141,8 +141,7 @@ export class SettingsPage {
 
   /** Return whether newer settings may change this page's own, or the meaning of its amounts. */
   #isAffectedBy(settings) {
-    const { afterSave, alsoSaves = [] } = this.#section;
-    if (afterSave) return true; // Only the version shows a change of its other data.
+    const { alsoSaves = [] } = this.#section;
     const money = this.form.querySelector(".unit.currency") ? ["currency", "decimals"] : [];
     const watched = [...money, ...alsoSaves].map((name) => ({ name }));
     return [...this.#fields, ...watched].some((field) => differs(field, settings, this.#saved));
@@ -243,9 +242,10 @@ export class SettingsPage {
     const sent = new Map(this.#fields.map((field) => [field, toJson(field.value)]));
     const bases = new Map(this.#fields.map((field) => [field, readDraft(field)]));
     const { key } = this.#idempotency.keyFor(body);
+    await this.#section.beforeSave?.(this.#saved);
     const settings = await api("PATCH", "/settings", { body, key });
     try {
-      await this.#section.afterSave?.(entered);
+      await this.#section.afterSave?.();
     } catch (error) {
       this.#saved = settings; // The edits stay unsaved, and the next attempt needs this version.
       this.shop.applySettings(settings);
