@@ -161,14 +161,19 @@ export class SettingsPage {
     const before = this.#saved;
     this.#saved = settings; // The fields for amounts read the currency through `draft`.
     const shown = this.#fields.filter((field) => !kept.includes(field));
-    for (const field of shown) field.showValue(settings[field.name], settings);
-    this.#section.update?.(settings); // A row's value depends on which of its fields are hidden.
     for (const field of shown) {
-      this.#unedited.set(field, toJson(field.value));
-      this.#bases.set(field, readDraft(field));
+      field.showValue(settings[field.name], settings);
+      this.#markUnedited(field);
     }
+    this.#section.update?.(settings); // A row's value depends on which of its fields are hidden.
+    for (const field of shown) if (field.rows) this.#markUnedited(field);
     for (const field of kept) if (differs(field, settings, before)) this.#unedited.delete(field);
     this.#update();
+  }
+
+  #markUnedited(field) {
+    this.#unedited.set(field, toJson(field.value));
+    this.#bases.set(field, readDraft(field));
   }
 
   /** Show someone else's `settings` together with the edits, and return the conflicts. */
