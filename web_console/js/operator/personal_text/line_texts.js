@@ -142,8 +142,8 @@ export class LineTexts extends FieldList {
   showValue(/** @type {Partial<Api.LineText>[]} */ texts) {
     super.showValue(texts);
     this.element.hidden = texts.length === 0;
-    const isForPart = ({ value }) => value.text && value.quantity !== this.units.value;
-    this.#counted = new WeakSet(this.rows.filter(isForPart));
+    const isForPart = texts.map(({ text, quantity }) => text && quantity !== this.units.value);
+    this.#counted = new WeakSet(this.rows.filter((_, index) => isForPart[index]));
   }
 
   /** Let a single choice cover the whole line, unless it has its own number of units. */
