@@ -187,13 +187,14 @@ def test_the_slip_collects_nothing(browsers, shop):
 
 
 def test_the_buyer_is_asked_to_pay_until_staff_record_the_payment(browsers, shop, smtp):
-    order = enter(shop)
-    email = order["contact"]["email"]
+    email = "bistro@example.org"
+    order = enter(shop, contact={"name": "Bistro", "email": email})
     link = re.search(r"/#/orders/\S+", mail_with(smtp, email, "within 30 days"))[0]
     page = browsers.page(width=390)
     page.goto(link)
     panel = page.locator("#to-pay")
     expect(panel).to_contain_text("Payment is due within 30 days of the invoice date.")
+    expect(panel).to_contain_text("The invoice follows with the goods")
     expect(panel).not_to_contain_text("reserved")
 
     ship(shop, order)
@@ -265,7 +266,8 @@ def test_a_late_invoice_is_to_do_and_gets_a_reminder(browsers, shop, smtp, late_
     expect(order_row(page, order)).to_contain_text("Overdue")
 
     page.goto(f"/operator#orders/{order['id']}")
-    expect(page.get_by_text("On invoice. Payment was due on")).to_be_visible()
+    lines = page.get_by_role("region", name="Payment").get_by_role("paragraph")
+    expect(lines).to_contain_text(["On invoice", "Payment was due on"])
     expect(page.get_by_text("Overdue", exact=True)).to_be_visible()
     page.get_by_role("button", name="Send reminder").click()
     modal = dialog(page, "Send a reminder")

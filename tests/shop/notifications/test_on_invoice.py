@@ -52,6 +52,9 @@ def test_confirmation_gives_the_term_and_reserves_nothing():
 
     for part in (TERM, "Transfer €18.90 to this account", IBAN, "“order 12”"):
         assert part in text
+    assert (
+        f"The invoice follows with the goods, so you need not pay yet. {TERM}" in text
+    )
     for part in ("reserved", "when you receive", PAID_ALREADY):
         assert part not in text
 
@@ -71,6 +74,7 @@ def test_mail_gives_the_due_date_in_the_shops_zone_until_the_order_is_paid(order
     assert DUE in text
     assert IBAN in text
     assert "when you receive" not in text
+    assert "need not pay yet" not in text
 
     paid = replace(order, payment=Paid("r", 1_890))
     mail = customer_mail(shop(**SETTINGS), paid)

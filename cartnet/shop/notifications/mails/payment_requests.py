@@ -163,11 +163,13 @@ def _due_date(shop: SettingsCache, order: Order) -> str:
     """Say when a payment on invoice is due, as seen from the order's latest change."""
     if order.due_at is None:
         days = order.invoice_days or 0
-        return ngettext(
+        invoice = _("The invoice follows with the goods, so you need not pay yet.")
+        term = ngettext(
             "Payment is due within %(days)s day of the invoice date.",
             "Payment is due within %(days)s days of the invoice date.",
             days,
-        ) % {"days": days}
+        )
+        return f"{invoice} {term % {'days': days}}"
     zone = ZoneInfo(shop.current.timezone)
     day = datetime.fromtimestamp(order.due_at, zone).date()
     if datetime.fromtimestamp(change_time(order), zone).date() > day:

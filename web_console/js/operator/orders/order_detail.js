@@ -586,6 +586,7 @@ export class OrderDetail {
   #payment(order) {
     const { payment, pay_by: payBy, payment_method: method } = order;
     const methodName = method ? paymentMethodName(method) : paidByLabel(order, this.shop.info);
+    const heading = order.invoice_days ? "On invoice" : methodName;
     const reference = payment?.reference !== order.staff_entry?.paid_by && payment?.reference;
     const text = payment
       ? [formatMoney(payment.amount, order), reference && [", reference ", h("bdi", {}, reference)]]
@@ -600,7 +601,7 @@ export class OrderDetail {
       h(
         "div",
         { class: "card-pad stack-s wrap-anywhere" },
-        methodName && h("p", { class: "order-who", dir: "auto" }, methodName),
+        heading && h("p", { class: "order-who", dir: "auto" }, heading),
         h("p", {}, text),
         payment?.test &&
           h("p", { class: "field-error" }, "This was a test payment, so no money has arrived."),

@@ -40,9 +40,9 @@ export function describeWaiting({ status, clearing, pay_by: payBy, lines, change
 export function describeInvoiceTerm(order, shop) {
   if (!isOwedOnInvoice(order)) return null;
   if (!order.due_at)
-    return `On invoice, due ${plural(order.invoice_days, "day")} after you ship or invoice it.`;
+    return `Payment is due ${plural(order.invoice_days, "day")} after you ship or invoice it.`;
   const due = isOverdue(order) ? "Payment was due" : "Payment is due";
-  return `On invoice. ${due} on ${shop.formatDate(order.due_at)}.`;
+  return `${due} on ${shop.formatDate(order.due_at)}.`;
 }
 
 /** Create a notice about something that needs no action by staff. */

@@ -139,7 +139,8 @@ function dueText(order, settings) {
       "Payment is due within %(days)s days of the invoice date.",
       days,
     );
-    return interpolate(term, { days });
+    const invoice = gettext("The invoice follows with the goods, so you need not pay yet.");
+    return `${invoice} ${interpolate(term, { days })}`;
   }
   const text = isOverdue(order)
     ? gettext("Payment was due on %(date)s.")
