@@ -74,7 +74,10 @@ def shop(own_shop: ShopHelper) -> ShopHelper:
     """Provide the shop with its default settings and without discount codes."""
     # An open shop gives up its last payment method only with this explicit choice.
     change(own_shop, payment_methods=None, payment="none")
-    change(own_shop, **dict.fromkeys(saved(own_shop).keys() - {"version"}))
+    change(
+        own_shop,
+        **dict.fromkeys(saved(own_shop).keys() - {"version", "awaits_opening"}),
+    )
     for each in own_shop.operator.call("list_discounts")["discounts"]:
         own_shop.operator.call("remove_discount", {"code": each["code"]})
     return own_shop

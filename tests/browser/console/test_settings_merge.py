@@ -44,7 +44,10 @@ def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
 def shop(own_shop: ShopHelper) -> ShopHelper:
     """Provide the shop with its default settings."""
     change(own_shop, payment_methods=None, payment="none")
-    change(own_shop, **dict.fromkeys(saved(own_shop).keys() - {"version"}))
+    change(
+        own_shop,
+        **dict.fromkeys(saved(own_shop).keys() - {"version", "awaits_opening"}),
+    )
     return own_shop
 
 
