@@ -41,7 +41,7 @@ NEWER_CALLS = {
     "orders/invoicing.py": 4,
     "orders/next_number.py": 1,
     "orders/packing.py": 2,
-    "pages/rules.py": 2,
+    "pages/rules.py": 3,
     "pricing/declines.py": 1,
     "product_reviews/rules.py": 2,
     "redirects/rules.py": 2,

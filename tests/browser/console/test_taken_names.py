@@ -60,8 +60,8 @@ def test_sale(browsers: Browsers, shop: ShopHelper) -> None:
 
 def test_discount_code(browsers: Browsers, shop: ShopHelper) -> None:
     first, second = open_twice(browsers, shop, "discounts", "Create discount")
-    fill(first, {"Code": "TWICE", "Percentage off": "10"})
-    fill(second, {"Code": "twice", "Percentage off": "50"})
+    fill(first, {"Code": "TWICE", "Percentage": "10"})
+    fill(second, {"Code": "twice", "Percentage": "50"})
 
     submit_both(first, second, "Create discount", "already has this code")
 
