@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from playwright.sync_api import TimeoutError as PlaywrightTimeoutError
 from playwright.sync_api import expect
 
 from tests.browser.browsers import log_in
@@ -66,3 +67,25 @@ def test_fewer_permissions_hide_the_page_but_keep_a_draft(browsers, shop):
     page.goto("/operator#settings?show=opening")
     expect(field(page, "Announcement")).to_have_value("Back in May")
     grant(shop, user)
+
+
+def test_an_unattended_tab_checks_again_only_when_somebody_returns(browsers, shop):
+    """Each check restarts the session's idle timeout."""
+    user = shop.create_account()
+    grant(shop, user, "customers")
+    page = browsers.page()
+    page.clock.install()
+    log_in(page, user)
+    page.goto("/operator#people")
+    expect(page.locator("#title")).to_have_text("Customers")
+    page.wait_for_load_state("networkidle")
+    with page.expect_response("**/session/rights"):
+        page.clock.fast_forward("10:00")
+    grant(shop, user)
+
+    page.clock.fast_forward("10:00")
+    with pytest.raises(PlaywrightTimeoutError):
+        page.get_by_role("heading", name="No access").wait_for(timeout=4_000)
+
+    page.mouse.move(9, 9)
+    expect(page.locator("#title")).to_have_text("No access")
