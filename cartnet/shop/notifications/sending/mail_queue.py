@@ -89,7 +89,9 @@ POLL_SECONDS: Final = 2.0
 ANNOUNCEMENTS_AT_ONCE: Final = 10
 """After this many announcements, other mails that have become due are retried."""
 
-_NUMBER_POLLS: Final = 6
+_NUMBER_WAIT_SECONDS: Final = 5
+"""How long after its event a mail may wait for an invoice's number."""
+
 _NUMBER_POLL_SECONDS: Final = 0.5
 
 _ORDER: Final = msgspec.json.Decoder(Order | None)
@@ -223,21 +225,26 @@ class MailQueue:
         """Add the number of an owed invoice to the event that has issued it.
 
         An invoice is numbered about a second after that event. If it takes much longer,
-        or the shard does not respond, the mail goes without the number.
+        or the shard does not respond, the mail goes without the number. The wait counts
+        from the event, so the waits of a queue of mails do not add up.
         """
         invoice = owed_invoice(order)
         if invoice is None or invoice.number is not None:
             return order
         read = READ_DOCUMENT(document=invoice.id, order=order.id)
+        # The event's time is its shard's, which may be ahead.
+        until = min(change_time(order), self._store.now()) + _NUMBER_WAIT_SECONDS
         with suppress(MailRejected):
-            for _ in range(_NUMBER_POLLS):
-                if (found := await self._ask_shard(order, read)) and found.number:
+            while found := await self._ask_shard(order, read):
+                if found.number:
                     numbered = replace(invoice, number=found.number)
                     listed = [
                         numbered if each is invoice else each
                         for each in order.documents or ()
                     ]
                     return replace(order, documents=tuple(listed))
+                if self._store.now() >= until:
+                    break
                 await pause(self._clock, _NUMBER_POLL_SECONDS)
         return order
 
