@@ -141,7 +141,7 @@ class SettingsHandlers(Listener):
             await self._check_removed_methods(before, settings, context)
             await self._check_decimals(before, settings, changes, context)
             if before.closed and await self._dispatcher.read_linearizable(
-                context, rules.awaits_opening
+                context, rules.needs_payment_choice
             ):
                 opening.check_opening(settings, changes)
             if versions.KEPT_PAYMENT.is_available(self._dispatcher.store.version):

@@ -250,9 +250,8 @@ class Settings(msgspec.Struct, frozen=True):
         or if the same change sets ``payment`` to ``none``. Any shop needs that
         choice to lose its last way to pay while it is open, or to reopen after losing
         it.
-    :ivar awaits_opening: Whether the shop has not been open since it started closed, or
-        since it lost its last way to pay. It is false during a holiday. You cannot
-        change it.
+    :ivar awaits_opening: Whether the shop has not been open since it started closed.
+        It is false during a holiday. You cannot change it.
     :ivar announcement: One line of plain text at the top of every storefront page.
     :ivar option_aliases: The names or values of options that count as one in filters
         and swatches, and in ``options`` and ``option_values`` of ``find_items``. Items,

@@ -34,9 +34,15 @@ def saved(tables: Tables) -> Settings | None:
 
 
 def awaits_opening(tables: Tables) -> bool:
-    """Return whether the shop is closed, and opens only after a choice of payment."""
+    """Return whether the shop has not been open since it started closed."""
     row = tables.get(SettingsRow, 1)
     return bool(row and row.awaits_opening)
+
+
+def needs_payment_choice(tables: Tables) -> bool:
+    """Return whether the shop is closed, and opens only after a choice of payment."""
+    row = tables.get(SettingsRow, 1)
+    return bool(row and (row.awaits_opening or row.lost_payment))
 
 
 def start_closed(tables: Tables) -> None:
@@ -83,8 +89,14 @@ def save(tables: Tables, now: int, command: SaveSettings) -> CommandRejected | N
     if command.expected_version != version:
         return version_conflict(version)
     settings = msgspec.json.decode(command.settings, type=Settings)
-    waits = settings.closed and (command.ends_payment or awaits_opening(tables))
-    row = SettingsRow(1, version + 1, command.settings, int(waits))
+    has_lost_payment = command.ends_payment or bool(row and row.lost_payment)
+    row = SettingsRow(
+        1,
+        version + 1,
+        command.settings,
+        awaits_opening=int(settings.closed and awaits_opening(tables)),
+        lost_payment=int(settings.closed and has_lost_payment),
+    )
     if old_rules.WITHDRAWAL_HOLDS.is_available(group.version(tables)):
         row = replace(row, withdrawal_holds=int(settings.withdrawal_holds))
     tables.put(row)

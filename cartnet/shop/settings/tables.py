@@ -18,11 +18,12 @@ class SettingsRow(msgspec.Struct, frozen=True, gc=False):
     version is then 0.
 
     :ivar settings: The settings as JSON, exactly as the leader encoded them.
-    :ivar awaits_opening: 1 if the shop has not been open since it started closed, or
-        since it lost its last way to pay.
+    :ivar awaits_opening: 1 if the shop has not been open since it started closed.
     :ivar withdrawal_holds: 1 turns that setting on, whatever the JSON says. The JSON
         leaves out a false value, so it cannot tell a choice from the old default. The
         migration that adds this column thereby turns the setting on in every shop.
+    :ivar lost_payment: 1 if the shop has not been open since it lost its last way to
+        pay.
     """
 
     id: int
@@ -30,3 +31,4 @@ class SettingsRow(msgspec.Struct, frozen=True, gc=False):
     settings: str
     awaits_opening: Annotated[int, Since(versions.V15)] = 0
     withdrawal_holds: Annotated[int, Since(versions.V15)] = 1
+    lost_payment: Annotated[int, Since(versions.V15)] = 0

@@ -116,7 +116,7 @@ def test_shop_that_lost_its_last_method_while_closed_reopens_only_by_choice(
     market = start(ShopConfig())
     market.change_settings(payment_methods=[{"id": "on_delivery"}], closed=closes_first)
     market.change_settings(payment_methods=[], payment="none", closed=True)
-    market.change_settings(name="Teas")
+    assert not market.change_settings(name="Teas")["awaits_opening"]
 
     with pytest.raises(ApiError, match="no payment method"):
         market.change_settings(closed=False)
