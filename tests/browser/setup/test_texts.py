@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.browsers import expect_to_fit, log_in
+from tests.browser.browsers import PASSWORD, expect_to_fit, log_in
 from tests.browser.keyboard import press
 from tests.browser.operator_page import dialog, open_page, page_module
 from tests.browser.settings_page import click
@@ -59,6 +59,39 @@ def test_refusals_name_no_arguments(shop, browsers):
     ]:
         error = {"message": message, "details": {"field": field}}
         assert notices.evaluate("(m, error) => m.errorMessage(error)", error) == shown
+
+
+def test_opening_without_payment_is_refused_in_plain_words(shop, browsers):
+    """A colleague removes the last payment method while the dialog is open."""
+    browsers.allow_error("400")
+    change_settings(shop, {"closed": True, "payment_methods": [{"id": "on_delivery"}]})
+    page = open_page(browsers, shop, "settings?show=opening")
+    click(page, "Open the shop")
+    modal = dialog(page, "Open the shop?")
+    expect(modal).to_be_visible()
+    change_settings(shop, {"payment_methods": [], "payment": "none"})
+
+    click(modal, "Open the shop")
+
+    expect(modal).to_contain_text("Turn one on before you open the shop.")
+    expect(modal).not_to_contain_text('"payment"')
+
+
+def test_a_password_keeps_the_spaces_around_it(shop, browsers):
+    user, new = shop.create_account(), " plums in a blue bowl "
+    shop.operator.call("put_staff", {"user": user, "rights": ["customers"]})
+    page = browsers.page()
+    log_in(page, user)
+    page.goto("/operator#account")
+    click(page, "Change password …")
+    modal = dialog(page, "Change password")
+    modal.get_by_label("Current password").fill(PASSWORD)
+    modal.get_by_label("New password", exact=True).fill(new)
+    modal.get_by_label("Confirm new password").fill(new)
+    click(modal, "Change password")
+    expect(modal).to_have_count(0)
+
+    log_in(page, user, new)
 
 
 def test_an_app_keeps_its_name_in_any_script(shop, browsers):

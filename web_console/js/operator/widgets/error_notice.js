@@ -9,6 +9,7 @@ const PLAIN_WORDS = [
   ["must be a string of", "must have"],
   ["must be an integer", "must be a whole number"],
   ["ends_at must be later than starts_at", "the end must be later than the start"],
+  [/ To take orders without payment, send .*/, ""],
 ];
 
 /**

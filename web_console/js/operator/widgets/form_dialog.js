@@ -65,12 +65,18 @@ export class TextField {
 
   /** The text, or undefined if it is empty. */
   get value() {
-    return this.input.value.trim() || undefined;
+    return this.#text || undefined;
+  }
+
+  /** The text without the spaces around it, except in a password, where they count. */
+  get #text() {
+    const { type, value } = this.input;
+    return type === "password" ? value : value.trim();
   }
 
   /** Return the value. If it is invalid, show the error and return null. */
   read() {
-    const error = this.check(this.input.value.trim()) || (this.value === undefined && this.missing);
+    const error = this.check(this.#text) || (this.value === undefined && this.missing);
     this.showError(error);
     return error ? null : this.value;
   }
