@@ -101,7 +101,6 @@ export function trialButton() {
           "p",
           { class: "muted" },
           `It allows one order within ${TRIAL_SECONDS / 60} minutes, and replaces any earlier link. `,
-          "A link that no longer works is refused only when you place the order. ",
           "The order takes stock, but stays out of your books and your revenue, ",
           "unless Stripe or an outside provider takes real money for it.",
         ),
