@@ -6,10 +6,12 @@ field names of the API. An item has its stored prices, unless a function says ot
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from fractions import Fraction
+from hashlib import sha256
 from itertools import pairwise
 from math import floor, inf
 from typing import Any, Final, NamedTuple
@@ -269,6 +271,24 @@ def price_order(
 def days_of(option: Json) -> tuple[int, int] | None:
     """Return the delivery time that a method, a quote's option or an order has."""
     return (option["min_days"], option["max_days"]) if option.get("max_days") else None
+
+
+def digest_delivery(
+    method: Json | None, days: tuple[int, int] | None, dates: Mapping[str, str | None]
+) -> str:
+    """Return a quote's ``delivery_digest``.
+
+    :param dates: the pre-order date of each line, if it has one, by item.
+    """
+    shown = method and [
+        method["name"],
+        method.get("pickup", False),
+        method.get("instructions"),
+        *(days or (None, None)),
+    ]
+    awaited = sorted((item, date) for item, date in dates.items() if date)
+    text = json.dumps([shown, awaited], ensure_ascii=False, separators=(",", ":"))
+    return sha256(text.encode()).hexdigest()[:16]
 
 
 def _delivery_days(

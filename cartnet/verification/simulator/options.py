@@ -289,6 +289,7 @@ class SimulationOptions:
             books=self.books,
             bulk_edits=self.bulk_edits and not self.sale,
             deliveries=self.bulk_edits and not self.sale and self.former is None,
+            delivery_digests=self.former is None,
             # With a fifth item, the operator's edits can make the catalogue large.
             scope=Scope(items=tuple("ABCED")) if imports else Scope(),
             imports=imports,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.verification.price_model import days_of, digest_delivery
 from cartnet.verification.workload.offers import US_ADDRESSES, WELCOME_CODE
 from cartnet.verification.workload.orders import is_by_card
 from cartnet.verification.workload.owner import CODES
@@ -21,6 +22,9 @@ ADDRESSES: Final = (
 CODE_PROBABILITY: Final = 0.5
 """The probability that a shopper tries a discount code."""
 
+OUTDATED_PROBABILITY: Final = 0.15
+"""The probability that a checkout expects the delivery details of the previous one."""
+
 
 class CheckoutForm:
     """Makes a shopper's choices at random, gets a quote for them, and pays by card."""
@@ -28,9 +32,11 @@ class CheckoutForm:
     def __init__(self, client: WorkloadClient, user: str, profile: LoadProfile) -> None:
         self._visit_stripe = profile.visit_stripe
         self._has_offers = profile.offers
+        self._sends_digest = profile.delivery_digests
         self._client = client
         self._user = user
         self._has_seen_settings = False
+        self._digest: str | None = None
 
     async def fill_in(self) -> dict[str, Any]:
         """Get a quote, and return ``checkout`` arguments that expect the quoted total.
@@ -62,12 +68,29 @@ class CheckoutForm:
         if not self._has_seen_settings:
             return {}
         chosen = {**args, "expected_total": quote["total"]}
+        if self._sends_digest:
+            chosen["expected_delivery"] = self._choose_digest(quote)
         if methods := quote["payment_methods"]:
             # Favour the last method, which is card payment if the shop offers it.
             chosen["payment_method"] = random.choice([*methods, *methods[-1:] * 2])[
                 "id"
             ]
         return chosen
+
+    def _choose_digest(self, quote: dict[str, Any]) -> str:
+        """Check a quote's ``delivery_digest``, and return it or the previous one."""
+        options = {each["id"]: each for each in quote["shipping_options"]}
+        method = options.get(quote["shipping_method"])
+        dates = {line["item"]: line.get("preorder_date") for line in quote["lines"]}
+        digest = digest_delivery(method, days_of(method or {}), dates)
+        self._client.tally.require(
+            "C1 a quote's digest stands for its delivery details",
+            quote["delivery_digest"] == digest,
+            quote,
+        )
+        previous, self._digest = self._digest, digest
+        is_outdated = self._client.random.random() < OUTDATED_PROBABILITY
+        return previous if previous and is_outdated else digest
 
     async def pay(self, order: dict[str, Any]) -> None:
         """Open Stripe's page for an order any number of times, as in several tabs."""

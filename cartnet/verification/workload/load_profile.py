@@ -39,6 +39,8 @@ class LoadProfile:
     :ivar withdrawal: whether the owner offers the withdrawal form.
     :ivar bulk_edits: whether the operator edits several items in one call.
     :ivar deliveries: whether the operator adds deliveries, which needs this release.
+    :ivar delivery_digests: whether checkouts send ``expected_delivery``, which needs
+        this release.
     :ivar imports: whether an importer runs jobs that make the catalogue large.
     """
 
@@ -60,4 +62,5 @@ class LoadProfile:
     withdrawal: bool = False
     bulk_edits: bool = False
     deliveries: bool = False
+    delivery_digests: bool = False
     imports: bool = False

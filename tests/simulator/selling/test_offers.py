@@ -23,6 +23,7 @@ def test_leaders_crash_and_clocks_jump() -> None:
         "an order had a delivery time",
         "an order paid a surcharge",
         "a checkout was declined with not_shippable",
+        "a checkout was declined with delivery_changed",
         "a sale price was written back",
         "a checkout came too early",
         "a variant inherited a category",

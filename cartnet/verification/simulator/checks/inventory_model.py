@@ -513,6 +513,7 @@ class InventoryModel(LogModel):
         code_use: Json | None = None,
         vat_place: Json | None = None,
         choice_checks: Json | None = None,
+        expected_delivery: str | None = None,
     ) -> None:
         self._finished[group_id] = max(self._finished[group_id], finished)
         order = group_id, index
@@ -553,7 +554,10 @@ class InventoryModel(LogModel):
         priced = [(item["id"], count, item["price"]) for item, count in cart]
         if self.settings:
             assert decision is not None
-            self._price(decision, cart, chosen, tax_batch, vat_place is not None)
+            has_home_rates = vat_place is not None
+            self._price(
+                decision, cart, chosen, tax_batch, has_home_rates, expected_delivery
+            )
             purchase = self._accept_amounts(decision, priced, chosen)
         else:
             purchase = _flat_purchase(priced, chosen, shipping, shipping_free_from, tax)
@@ -617,6 +621,7 @@ class InventoryModel(LogModel):
         choice: Json,
         tax_batch: str | None,
         has_home_rates: bool,
+        expected_delivery: str | None,
     ) -> None:
         name = _applied_code(choice)
         code = self.offers.codes.get(name, {})
@@ -628,21 +633,33 @@ class InventoryModel(LogModel):
             self.offers.tax_table,
             has_home_rates=has_home_rates,
         )
+        items = [item for item, _ in cart]
         if name and not code:
             expected = {"code_unknown"}
         elif "uses" in code and [*self.code_uses.values()].count(name) >= code["uses"]:
             expected = {"code_used_up"}
         elif decision["type"] == "price_changed":
             pass  # An address is checked only once the total is accepted.
+        elif (
+            expected_delivery
+            and isinstance(expected, Amounts)
+            and expected_delivery != self._digest_delivery(expected, items)
+        ):
+            expected = {"delivery_changed"}
         elif code.get("once_per_customer") and isinstance(expected, Amounts):
             if not choice["email"]:
                 expected = {"code_needs_email"}
             elif (name, choice["email"]) in self.single_uses.values():
                 expected = {"code_already_used"}
-        items = [item for item, _ in cart]
         self.checkouts.append(
             PricedCheckout(decision, expected, items, choice, code, tax_batch)
         )
+
+    def _digest_delivery(self, amounts: Amounts, items: list[Json]) -> str:
+        methods = {e["id"]: e for e in self.settings.get("shipping_methods", ())}
+        dates = {item["id"]: item.get("preorder_date") for item in items}
+        method = methods.get(amounts.shipping_method)
+        return price_model.digest_delivery(method, amounts.days, dates)
 
     def _accept_amounts(
         self, decision: dict[str, Any], lines: list[tuple[str, int, int]], choice: Json
