@@ -444,7 +444,7 @@ class Importer:
             if error.code != "conflict":
                 message = f"{error.message.rstrip('.')}. {STOCK_IN_DOUBT}."
                 raise ApiError(error.code, message, error.details) from None
-            # Somebody else has just added the same delivery.
+            # One of the items has just had a delivery, or the corrected one expired.
             self.is_adding_stock = False
         return self.is_adding_stock
 

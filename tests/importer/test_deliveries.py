@@ -195,11 +195,98 @@ def test_a_corrected_quantity_adds_only_the_difference(shop, other_rows) -> None
 
 def test_a_correction_leaves_other_deliveries_alone(shop) -> None:
     shop.import_text("SKU,Name,Price,Stock\npot,Pot,7.00,0\n")
-    shop.import_text("SKU,Add stock\npot,10\n")
     shop.import_text(DELIVERY)
     shop.import_text("SKU,Add stock\nmug,20\n", add_again=1)
     shop.import_text("SKU,Add stock\ntea,12\nmug,4\npot,1\n", same_delivery=True)
-    assert shop.stocks == {"tea": 17, "mug": 2 + 4 + 20, "pot": 11}
+    assert shop.stocks == {"tea": 17, "mug": 2 + 4 + 20, "pot": 1}
+
+
+def test_the_zeros_of_a_template_take_no_other_delivery_back(shop) -> None:
+    shop.import_text("SKU,Name,Price,Stock\npot,Pot,7.00,0\n")
+    template = "SKU,Add stock\ntea,{}\nmug,{}\npot,{}\n"
+    shop.import_text(template.format(5, 0, 0))
+    shop.import_text(template.format(0, 3, 4), add_again=1)
+    report = shop.import_text(template.format(7, 0, 0), same_delivery=True)
+    assert "Nothing is taken back from 2 items" in texts(report)
+    assert shop.stocks == {"tea": 12, "mug": 5, "pot": 4}
+
+
+def test_a_row_from_another_file_is_corrected_on_its_own(shop) -> None:
+    shop.import_text("SKU,Add stock\ntea,12\n")
+    shop.import_text("SKU,Add stock\nmug,3\n")
+    (error,) = shop.try_import(DELIVERY.replace("3", "4"), same_delivery=True).errors
+    assert (error.row, shop.stocks) == (3, {"tea": 17, "mug": 5})
+    shop.import_text("SKU,Add stock\nmug,4\n", same_delivery=True)
+    assert shop.stocks["mug"] == 6
+
+
+def test_a_line_that_later_deliveries_displaced_is_not_added_again(shop) -> None:
+    shop.import_text(DELIVERY)
+    for times in range(1, 6):
+        shop.import_text("SKU,Add stock\ntea,1\n", add_again=times)
+    assert shop.try_import(DELIVERY, same_delivery=True).errors
+    assert shop.stocks == {"tea": 22, "mug": 5}
+
+
+def test_a_correction_notices_a_colleague_who_adds_its_new_row(shop) -> None:
+    shop.import_text("SKU,Add stock\ntea,12\n")
+    shop.before = lambda: shop.import_text("SKU,Add stock\nmug,3\n")
+    shop.import_text(DELIVERY, same_delivery=True)
+    assert shop.stocks == {"tea": 17, "mug": 5}
+
+
+def test_a_delivery_after_the_answer_causes_the_question_again(shop) -> None:
+    shop.import_text("SKU,Add stock\ntea,5\n")
+    shop.run(2)
+    shop.import_text("SKU,Add stock\ntea,20\n", add_again=1)
+    report = shop.try_import("SKU,Add stock\ntea,7\n", same_delivery=True, add_again=1)
+    assert (answers(report).get("add_again"), shop.stocks["tea"]) == ("2", 30)
+
+
+@pytest.mark.parametrize("is_during_import", [False, True])
+def test_a_forgotten_delivery_is_not_added_again_as_a_correction(
+    shop, monkeypatch, is_during_import
+) -> None:
+    def end_the_day():
+        monkeypatch.setattr(deliveries, "DELIVERY_KEPT_SECONDS", 2)
+        shop.run(3)
+
+    shop.import_text(DELIVERY)
+    if is_during_import:
+        shop.before = end_the_day
+    else:
+        end_the_day()
+    (error,) = shop.try_import(DELIVERY.replace("12", "14"), same_delivery=True).errors
+    assert "no delivery" in error.reason
+    assert shop.stocks == {"tea": 17, "mug": 5}
+
+
+def test_a_removed_item_has_no_delivery_to_correct(shop) -> None:
+    text = "SKU,Name,Price,Add stock\npot,Pot,7.00,4\n"
+    shop.import_text(text)
+    shop.ask("remove_item", shop.operator, item="pot")
+    (error,) = shop.try_import(text, same_delivery=True).errors
+    assert "was removed" in error.reason
+    shop.import_text(text, add_again=1)
+    assert shop.stocks["pot"] == 4
+
+
+def test_a_retry_ends_although_a_colleague_has_corrected_the_delivery(shop) -> None:
+    shop.try_import(DELIVERY, key="k")
+    shop.import_text(DELIVERY.replace("12", "14"), same_delivery=True)
+    shop.before = lambda: pytest.fail("The shop would refuse this call for ever.")
+    assert shop.try_import(DELIVERY, key="k").imported
+    assert shop.stocks == {"tea": 19, "mug": 5}
+
+
+def test_a_retry_of_a_correction_adds_nothing(shop) -> None:
+    shop.import_text("SKU,Add stock\ntea,5\n")
+    shop.loses_response = True
+    with pytest.raises(ApiError, match="may not have been added"):
+        shop.try_import(DELIVERY, same_delivery=True)
+    shop.take("tea", 4)
+    shop.import_text(DELIVERY, same_delivery=True)
+    assert shop.stocks == {"tea": 13, "mug": 5}
 
 
 def test_the_rest_of_a_delivery_may_have_had_its_own_file(shop) -> None:

@@ -177,6 +177,13 @@ CAUSES: Final = (
         "already_added",
     ),
     Cause(
+        "add_delivery",
+        "shop.catalogue.deliveries:_NOTHING_TO_CORRECT"
+        " shop.catalogue.deliveries:_IN_OTHER_BATCH",
+        "With `correct`, the batch has added to none of the items within the last day,"
+        " or one of them has had only other deliveries",
+    ),
+    Cause(
         "update_inventory",
         "shop.catalogue.rules:STOCK_TOO_SMALL",
         "The stock would fall below 0",

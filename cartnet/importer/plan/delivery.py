@@ -61,6 +61,24 @@ _OMITTED: Final = Note(
     is_warning=True,
 )
 _CORRECTED: Final = Note("Only the difference is added to {items}")
+_NOT_TAKEN_BACK: Final = Note(
+    "Nothing is taken back from {items} with a 0, because the units came with another"
+    " delivery",
+    is_warning=True,
+)
+
+_FORGOTTEN: Final = (
+    "the file's items have had no delivery within the last day, and an older one cannot"
+    " be corrected: change the stock on the products' pages"
+)
+_IN_OTHER_DELIVERY: Final = (
+    "this item has had a delivery within the last day, but not the one that this file"
+    " corrects: move the row to a file of its own, and import both files"
+)
+_REMOVED: Final = (
+    "this item was removed after its delivery, together with its stock: move the row to"
+    " a file of its own, and import that as a new delivery"
+)
 
 
 class _Line(NamedTuple):
@@ -116,6 +134,8 @@ class Delivery:
         self._unconfirmed = DeliveredLines()
         self._batch = ""
         self._is_correction = False
+        self._is_retry = False
+        self._refusal: Remark | None = None
 
     def keep_stock(
         self, row: int, old: DescribedItem | None, item: StagedItem
@@ -200,13 +220,15 @@ class Delivery:
         identity = msgspec.json.encode([key, self._quantities])
         self._batch = sha256(identity).hexdigest()
         options = self._parsed.options
-        is_retry = any(each.batch == self._batch for each in delivered.lines)
-        if delivered.lines and not is_retry:
-            if options.same_delivery:
-                self._correct(delivered.lines)
-            elif delivered.times > options.add_again:
-                self._unconfirmed = delivered
-                return
+        self._is_retry = any(each.batch == self._batch for each in delivered.lines)
+        # With ``add_again``, a correction is refused if a delivery has come since.
+        is_unconditional = options.same_delivery and not options.add_again
+        is_answered = is_unconditional or delivered.times <= options.add_again
+        if not (is_answered or self._is_retry):
+            self._unconfirmed = delivered
+            return
+        if options.same_delivery:
+            self._correct(delivered.lines)
         for item, line in list(self._lines.items()):
             if not (line.quantity or line.earlier):
                 del self._lines[item]
@@ -215,6 +237,13 @@ class Delivery:
 
     def _correct(self, delivered: Sequence[DeliveredLine]) -> None:
         """Make the file a correction of the delivery that it resembles most."""
+        if not delivered:
+            self._refuse(min(line.row for line in self._lines.values()), _FORGOTTEN)
+            return
+        for each in delivered:
+            line = self._lines[each.item]
+            if line.quantity and line.outcome.stock_before is None:
+                self._refuse(line.row, _REMOVED)
         original = self._most_similar(delivered)
         self._batch, self._is_correction = original[0].batch, True
         for each in original:
@@ -230,16 +259,32 @@ class Delivery:
             other = self._lines.get(each.item)
             if other and not other.earlier and other.quantity == each.quantity:
                 self.findings.add(_OMITTED, self._lines.pop(each.item).row)
+        # Only the user knows whether any other row corrects its item's delivery.
+        for item in dict.fromkeys(each.item for each in delivered):
+            other = self._lines.get(item)
+            if other is None or other.earlier:
+                continue
+            if other.quantity:
+                self._refuse(other.row, _IN_OTHER_DELIVERY)
+            else:
+                self.findings.add(_NOT_TAKEN_BACK, other.row)
+
+    def _refuse(self, row: int, reason: str) -> None:
+        self._refusal = self._refusal or self._parsed.remark(row, "add_stock", reason)
 
     def _most_similar(self, delivered: Sequence[DeliveredLine]) -> list[DeliveredLine]:
-        """Return the delivery with the most equal lines, then items, or the latest."""
+        """Return the delivery with the most equal lines, then items, or the latest.
+
+        An item with a 0 counts least, because a template lists every item.
+        """
         batches: dict[str, list[DeliveredLine]] = defaultdict(list)
         for each in delivered:
             batches[each.batch].append(each)
 
-        def similarity(lines: list[DeliveredLine]) -> tuple[int, int, int]:
+        def similarity(lines: list[DeliveredLine]) -> tuple[int, ...]:
             equal = sum(self._lines[e.item].quantity == e.quantity for e in lines)
-            return equal, len(lines), -min(each.age for each in lines)
+            filled = sum(self._lines[e.item].quantity != 0 for e in lines)
+            return equal, filled, len(lines), -min(each.age for each in lines)
 
         return max(batches.values(), key=similarity)
 
@@ -256,7 +301,7 @@ class Delivery:
     def additions(self) -> Additions:
         return Additions(
             self._batch,
-            self._quantities,
+            {} if self._is_retry else self._quantities,
             self._parsed.options.add_again,
             self._is_correction,
             sum(line.is_only_change for line in self._changing_lines.values()),
@@ -280,6 +325,8 @@ class Delivery:
                 f" {len(self._lines)} items"
             )
             return parsed.remark(self._first_excess_row, "add_stock", reason), []
+        if self._refusal:
+            return self._refusal, []
         if not self._unconfirmed.lines:
             return None
         original = self._most_similar(self._unconfirmed.lines)

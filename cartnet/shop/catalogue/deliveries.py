@@ -54,7 +54,13 @@ _ALREADY_ADDED: Final = CommandRejected(
 )
 
 _NOTHING_TO_CORRECT: Final = CommandRejected(
-    "not_found", "This batch has added to none of these items within the last day."
+    "conflict", "This batch has added to none of these items within the last day."
+)
+
+_IN_OTHER_BATCH: Final = CommandRejected(
+    "conflict",
+    "Some of these items have had a delivery within the last day, but not from this"
+    " batch. Leave them out of the correction.",
 )
 
 _Items = Annotated[
@@ -194,6 +200,8 @@ def _add(
         return None
     if command.correct and not own:
         return _NOTHING_TO_CORRECT
+    if command.correct and recent.keys() - own.keys():
+        return _IN_OTHER_BATCH
     times = max((row.times for row in recent.values()), default=0)
     if not command.correct:
         if times > command.add_again:

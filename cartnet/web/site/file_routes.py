@@ -248,7 +248,8 @@ FILE_ROUTES: Final = (
             "same_delivery": {
                 **_FLAG,
                 "description": "add only the difference to the last day's delivery"
-                " that the file resembles most",
+                " that the file resembles most. If you also pass the refusal's"
+                " `add_again`, a delivery that has come since causes a new refusal",
             },
             "skip_bad_rows": {
                 **_FLAG,

@@ -43,7 +43,7 @@ const STOCK_QUESTIONS = {
     title: "Is this a new delivery?",
     answers: (times) => [
       ["New delivery: add everything", { add_again: times, same_delivery: "false" }],
-      ["Same delivery: add the difference", { add_again: "0", same_delivery: "true" }],
+      ["Same delivery: add the difference", { add_again: times, same_delivery: "true" }],
     ],
   },
   signed_stock: {
