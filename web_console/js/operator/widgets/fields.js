@@ -137,7 +137,8 @@ export class FieldGroup {
   #shown = {};
 
   constructor(fields, element) {
-    Object.assign(this, { fields, element });
+    this.fields = fields;
+    this.element = element;
   }
 
   get #visible() {
