@@ -7,6 +7,7 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, Locator, Page, Route, expect
 
+from cartnet.shop.pages.rules import OWN_PAGES_MAX
 from tests.browser.accessibility import check_accessibility
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import dialog, open_page
@@ -191,6 +192,23 @@ def test_links_follow_a_page(browsers: Browsers, shop: ShopHelper) -> None:
     fill(page, {"Address in the shop": "/pages/about"})
     save(page)
     assert follow(page, "/pages/we") == "/pages/about"
+
+
+def test_move_at_the_limit_of_pages(browsers: Browsers, shop: ShopHelper) -> None:
+    browsers.allow_error(r"413 .*/pages/we")
+    for number in range(1, OWN_PAGES_MAX):
+        other = {"slug": f"other-{number}", "title": f"Other {number}", "text": "Hi"}
+        shop.operator.call("put_page", other)
+    page = edit_stored_page(browsers, shop)
+    fill(page, {"Address in the shop": "/pages/we"})
+
+    click(page, "Save")
+
+    expect_error(field(page, "Address in the shop"), "The shop has too many pages")
+    assert saved(shop)["pages"] == [{"name": "Us", "url": "/pages/about"}]
+    shop.operator.call("remove_page", {"slug": "other-1"})
+    save(page)
+    assert follow(page, "/pages/about") == "/pages/we"
 
 
 def test_owner_removes_a_page(browsers: Browsers, shop: ShopHelper) -> None:

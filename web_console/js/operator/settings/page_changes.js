@@ -19,6 +19,7 @@ import { removeRedirect } from "../arranging/category_redirects.js";
  *
  * @typedef {object} Editor the fields of a page. Its `refuse` methods show a problem, and throw.
  * @property {() => never} refuseAddress
+ * @property {() => never} refuseExtraPage
  * @property {(theirs: string) => never} refuseText
  * @property {(theirs: string) => never} refuseRemoval
  * @property {() => never} refuseRevival
@@ -113,7 +114,9 @@ async function write(edit) {
   try {
     await api("PUT", url, { body });
   } catch (error) {
-    if (error instanceof ApiError && error.code === "conflict") return write(edit);
+    const code = error instanceof ApiError ? error.code : null;
+    if (code === "conflict") return write(edit);
+    if (code === "too_large" && !target) editor.refuseExtraPage();
     throw error;
   }
   return old;

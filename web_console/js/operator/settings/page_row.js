@@ -28,6 +28,8 @@ import { linkField } from "./settings_checkout.js";
 const TEXT_BYTES_MAX = HTTP_BODY_BYTES_MAX - 1024; // A request also needs room for the title.
 const NOT_LOADED = "The text could not be loaded. Reload the page to edit it.";
 const ADDRESS_TAKEN = "Another page has this address.";
+const TOO_MANY_PAGES =
+  "The shop has too many pages to add or move one. First remove a page, and save only that change.";
 const BOTH_EDITED =
   "Someone else has changed this text. Copy what you need from theirs, and choose which to keep.";
 
@@ -195,6 +197,10 @@ export class PageRow extends FieldGroup {
 
   refuseAddress() {
     this.#refuse("url", ADDRESS_TAKEN);
+  }
+
+  refuseExtraPage() {
+    this.#refuse("url", TOO_MANY_PAGES);
   }
 
   refuseText(/** @type {string} */ theirs) {
