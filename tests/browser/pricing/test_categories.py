@@ -206,5 +206,5 @@ def test_dialog_that_was_open_does_not_bring_the_old_name_back(browsers, shop, k
     modal = dialog(page, "Edit S")
     click(modal, "Save")
 
-    expect(modal).to_contain_text("“Home” has been renamed")
+    expect(modal).to_contain_text("has been changed meanwhile")
     assert call(f"list_{kind}s")[f"{kind}s"][0][names] == ["House"]

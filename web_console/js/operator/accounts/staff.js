@@ -9,6 +9,7 @@ import { errorNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
+import { rejectStaleEdit } from "../widgets/stale_edit.js";
 import {
   formatPermissions,
   PERMISSIONS,
@@ -162,20 +163,25 @@ export class Staff {
         ...boxes,
       ].filter(Boolean),
       confirmLabel: user === null ? "Add" : "Save",
-      send: ({ user: typed, ...ticked }, { key }) => {
+      send: async ({ user: typed, ...ticked }, { key }) => {
         const rights = selectedPermissions(ticked);
         if (!rights.length) throw new ApiError("bad_request", "Select at least one permission.");
+        if (user !== null) {
+          const current = (await api("GET", "/staff")).staff.find((each) => each.user === user);
+          const versions = { opened: { rights: granted }, current, edited: { rights } };
+          rejectStaleEdit("This staff member's access", versions);
+        }
         return api("PUT", `/staff/${encodeURIComponent(user ?? normaliseText(typed))}`, {
           body: { rights, ...(user === null && { if_absent: true }) },
           key,
         });
       },
       showRefusal: ({ code }) => {
-        if (code === "conflict") this.opened(); // The list may not have that member yet.
+        if (code === "conflict") this.opened(); // The list is out of date.
         return false;
       },
       done: ({ staff }) => {
-        toast("Permissions saved. They apply when the staff member next opens this page.");
+        toast("Permissions saved.");
         this.#showStaff(staff);
         this.addButton.focus();
       },

@@ -7,11 +7,12 @@ import { h, setText } from "../../lib/dom.js";
 import { listSales } from "../items/sale_api.js";
 import { fieldRow, percentField } from "../widgets/fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { rejectStaleEdit } from "../widgets/stale_edit.js";
 import { formatList } from "../widgets/words.js";
 import { ExclusionFields } from "./exclusion_fields.js";
 import { historyWarning, settingWarning, sizeWarning } from "./prior_prices.js";
 import { SalePreview } from "./sale_preview.js";
-import { rejectRenamed, SelectionFields } from "./selection_fields.js";
+import { SelectionFields } from "./selection_fields.js";
 import { UnreducedItems } from "./unreduced_items.js";
 
 /** @typedef {import("../widgets/shop.js").Shop} Shop */
@@ -26,9 +27,9 @@ const path = (/** @type {string} */ name) => `/sales/${encodeURIComponent(name)}
  * @param {Shop} shop
  * @param {Api.ListedSale | null} sale null to create one
  * @param {Api.ListedSales} list
- * @param {() => void} done
+ * @param {{ done: () => void, reload: () => void }} callbacks `reload` updates an outdated list
  */
-export function editSale(shop, sale, list, done) {
+export function editSale(shop, sale, list, { done, reload }) {
   const others = list.sales.filter((each) => each.sale !== sale?.sale);
   const name = nameField(others);
   const percent = percentField("percent", "Percentage off", {
@@ -91,9 +92,15 @@ export function editSale(shop, sale, list, done) {
     send: async (_, { key }) => {
       // Somebody else may have taken the name since the list was loaded.
       const body = { ...terms(), ...(!sale && { if_absent: true }) };
-      const current = sale && (await listSales()).sales.find((each) => each.sale === sale.sale);
-      if (current) rejectRenamed(body, sale, current);
+      if (sale) {
+        const current = (await listSales()).sales.find((each) => each.sale === sale.sale);
+        rejectStaleEdit("This sale", { opened: sale, current, edited: body });
+      }
       return api("PUT", path(sale?.sale ?? name.value), { body, key });
+    },
+    showRefusal: ({ code }) => {
+      if (code === "conflict") reload();
+      return false;
     },
     done,
   });

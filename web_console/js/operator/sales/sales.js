@@ -25,7 +25,7 @@ export class Sales {
   /** @param {import("../widgets/shop.js").Shop} shop */
   constructor(shop) {
     this.shop = shop;
-    const onclick = () => editSale(shop, null, this.#list, this.#saved);
+    const onclick = () => this.#edit(null);
     this.create = h(
       "button",
       { type: "button", class: "button primary", disabled: true, onclick },
@@ -51,9 +51,18 @@ export class Sales {
     this.poller.stop();
   }
 
+  /** @param {Api.ListedSale | null} sale */
+  #edit(sale) {
+    editSale(this.shop, sale, this.#list, { done: this.#saved, reload: this.#reload });
+  }
+
   #saved = () => {
     toast("Saved.");
     this.create.focus();
+    this.#reload();
+  };
+
+  #reload = () => {
     if (this.element.isConnected) this.poller.start();
   };
 
@@ -93,7 +102,7 @@ export class Sales {
         h(
           "div",
           { class: "row-s" },
-          button("Edit", () => editSale(this.shop, sale, this.#list, this.#saved)),
+          button("Edit", () => this.#edit(sale)),
           button(sale.state === "running" ? "End" : "Remove", () => removeSale(sale, this.#saved)),
         ),
     ];

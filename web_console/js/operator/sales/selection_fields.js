@@ -2,7 +2,6 @@
 // The form fields for the products that a sale or a discount code applies to.
 
 import { CATEGORY_SEPARATOR, SEARCH_CHARACTERS_MAX } from "../../../generated/constants.js";
-import { ApiError } from "../../lib/api.js";
 import { h, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { findItems, getItems, listCategories } from "../items/item_api.js";
@@ -161,18 +160,4 @@ export function describeSelection({ categories = [], groups = [], items = [], ex
   const others = names.splice(NAMES_SHOWN);
   if (others.length > 0) names.push(plural(others.length, "other"));
   return (formatList(names) || "All products") + (exclude_reduced ? ", unless reduced" : "");
-}
-
-/**
- * Refuse to save a category that a sale or code has lost since its dialog was opened.
- * @typedef {Pick<Api.ListedSale, "categories" | "excluded_categories">} Named
- * @type {(body: Named, opened: Named, current: Named) => void}
- */
-export function rejectRenamed(body, opened, current) {
-  const [sent, before, now] = [body, opened, current].map((each) =>
-    [each.categories ?? [], each.excluded_categories ?? []].flat(),
-  );
-  const lost = sent.find((path) => before.includes(path) && !now.includes(path));
-  const advice = "Close this dialog, and edit again.";
-  if (lost) throw new ApiError("conflict", `“${lost}” has been renamed or removed. ${advice}`);
 }

@@ -4,7 +4,7 @@ import { DISCOUNT_CODE_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { decimals } from "../../lib/format.js";
-import { rejectRenamed, SelectionFields } from "../sales/selection_fields.js";
+import { SelectionFields } from "../sales/selection_fields.js";
 import { ChipsField } from "../widgets/chips_field.js";
 import {
   fieldRow,
@@ -15,6 +15,7 @@ import {
   SelectField,
 } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { rejectStaleEdit } from "../widgets/stale_edit.js";
 
 const USES_MAX = 1_000_000_000;
 const KINDS = [
@@ -30,9 +31,9 @@ const path = (code) => `/discounts/${encodeURIComponent(code)}`;
  *
  * @param discount the code to edit, or null to create one
  * @param existing all codes, which a new one must not replace
- * @param done called with the saved code
+ * @param callbacks `done` is called with the saved code, and `reload` updates an outdated list
  */
-export function editDiscount({ shop, account }, discount, existing, done) {
+export function editDiscount({ shop, account }, discount, existing, { done, reload }) {
   const money = { currency: shop.info?.currency, decimals };
   const code = new TextField("code", "Code", {
     class: "input mono",
@@ -109,10 +110,16 @@ export function editDiscount({ shop, account }, discount, existing, done) {
         // Somebody else may have created the code since the list was loaded.
         ...(!discount && { if_absent: true }),
       };
-      const listed = discount?.categories ? (await api("GET", "/discounts")).discounts : [];
-      const current = listed.find((each) => each.code === discount.code);
-      if (current) rejectRenamed(body, discount, current);
+      if (discount) {
+        const { discounts } = await api("GET", "/discounts");
+        const current = discounts.find((each) => each.code === discount.code);
+        rejectStaleEdit("This code", { opened: discount, current, edited: body });
+      }
       return api("PUT", path(values.code ?? discount.code), { body, key });
+    },
+    showRefusal: (error) => {
+      if (error.code === "conflict") reload();
+      return false;
     },
     done,
   });

@@ -138,9 +138,12 @@ class DiscountCodes {
   }
 
   #edit(discount) {
-    editDiscount(this, discount, this.#discounts ?? [], ({ code }) => {
-      toast(`${code} saved.`);
-      this.#load();
+    editDiscount(this, discount, this.#discounts ?? [], {
+      done: ({ code }) => {
+        toast(`${code} saved.`);
+        this.#load();
+      },
+      reload: () => this.#load(),
     });
   }
 
