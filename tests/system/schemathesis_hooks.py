@@ -4,32 +4,51 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Iterator
+from typing import Any
 from urllib.parse import unquote
 
 import jsonschema_rs
 import schemathesis
 
+from cartnet.shop.catalogue.details import check_choices
 
-def _has_impossible_sale(value: object) -> bool:
-    """Return whether a body has a sale with dates but no price, or no duration."""
+
+def _objects(value: object) -> Iterator[dict[str, Any]]:
+    """Yield every JSON object in a body."""
+    if isinstance(value, dict):
+        yield value
+        value = list(value.values())
     if isinstance(value, list):
-        return any(map(_has_impossible_sale, value))
-    if not isinstance(value, dict):
+        for each in value:
+            yield from _objects(each)
+
+
+def _has_impossible_sale(item: dict[str, Any]) -> bool:
+    """Return whether an item has a sale with dates but no price, or no duration."""
+    if not isinstance(sale := item.get("scheduled_sale"), dict):
         return False
-    if isinstance(sale := value.get("scheduled_sale"), dict):
-        start, end = sale.get("starts_at"), sale.get("ends_at")
-        lacks_price = not sale.get("price") and (start, end) != (None, None)
-        return lacks_price or (end is not None and end <= (start or 0))
-    return any(map(_has_impossible_sale, value.values()))
+    start, end = sale.get("starts_at"), sale.get("ends_at")
+    lacks_price = not sale.get("price") and (start, end) != (None, None)
+    return lacks_price or (end is not None and end <= (start or 0))
+
+
+def _has_impossible_choices(text_field: dict[str, Any]) -> bool:
+    try:
+        check_choices(text_field.get("choices", ()))
+    except ValueError:
+        return True
+    return False
 
 
 @schemathesis.hook
 def filter_case(context: schemathesis.HookContext, case: schemathesis.Case) -> bool:
-    """Discard a request that is meant to be valid, but whose path or sale is not.
+    """Discard a request that is meant to be valid, but is not.
 
     Schemathesis percent-decodes a generated value before it encodes it. The valid id
     ``a%ab`` then ends in U+FFFD, and the shop is right to refuse it. A schema
-    cannot compare a sale's fields with each other.
+    cannot compare a sale's fields with each other, count the bytes of choices, or tell
+    whether a choice is visible.
     """
     if case.meta is None or not case.meta.generation.mode.is_positive:
         return True
@@ -39,7 +58,10 @@ def filter_case(context: schemathesis.HookContext, case: schemathesis.Case) -> b
         is_encoded = schema.get("type") == "string" and "%" in str(value)
         if is_encoded and not jsonschema_rs.is_valid(schema, unquote(value)):
             return False
-    return not _has_impossible_sale(case.body)
+    return not any(
+        _has_impossible_sale(each) or _has_impossible_choices(each)
+        for each in _objects(case.body)
+    )
 
 
 @schemathesis.hook

@@ -166,9 +166,17 @@ CHOICE_CHARACTERS_MAX: Final = 100
 CHOICES_BYTES_MAX: Final = 600
 """The largest size of an item's ``choices`` together, in UTF-8."""
 
-_Choices = Annotated[tuple[str, ...], list_of(CHOICES_MAX, "different values", 0)]
+_CHOICE_PATTERN: Final = rf"[^{_CONTROLS};]{{1,{CHOICE_CHARACTERS_MAX}}}"
 
-_is_choice = re.compile(rf"[^{_CONTROLS};]{{1,{CHOICE_CHARACTERS_MAX}}}").fullmatch
+_Choices = Annotated[
+    tuple[
+        Annotated[str, Meta(extra_json_schema={"pattern": f"^{_CHOICE_PATTERN}$"})], ...
+    ],
+    list_of(CHOICES_MAX, "different values", 0),
+    Meta(extra_json_schema={"uniqueItems": True}),
+]
+
+_is_choice = re.compile(_CHOICE_PATTERN).fullmatch
 
 
 def check_choices(values: Sequence[str]) -> None:
