@@ -27,13 +27,13 @@ from cartnet.web.http.routes import ROUTES
 from cartnet.web.woocommerce import api as woocommerce
 from cartnet.web.woocommerce.wire import PREFIX as WOOCOMMERCE
 from tests.fake_stripe.server import FakeStripe
-from tests.shop.accounts.test_rights import ARGUMENTS
+from tests.shop.accounts.staff_arguments import ARGUMENTS
 from tests.shop.api.groups_fixture import STRANGER
 from tests.shop.books.bookshop import ADDRESS
 from tests.shop.order_table.kinds import TWO_MUGS
 from tests.shop.order_table.shop import BUYER, REFERENCE
 from tests.shop.order_table.steps import STEPS
-from tests.shop.orders.test_packing import PIA, PackingShop
+from tests.shop.orders.packing_shop import PIA, PackingShop
 from tests.shop.pictures.replicas import PictureGroup
 from tests.shop.staff_orders.entries import token
 from tests.web.http_harness import MarketConsole, asset_folder
