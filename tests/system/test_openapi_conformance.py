@@ -97,6 +97,8 @@ class OpenApiConformanceTests(SynchronousTestCase):
                     "--continue-on-failure",
                     f"--request-timeout={CONDITION_SECONDS_MAX}",
                 ),
+                # On a busy machine, Schemathesis finds its own generators too slow.
+                "--suppress-health-check=too_slow",
                 # The shop would connect to the generated addresses.
                 "--exclude-operation-id=put_webhook",
                 "--exclude-operation-id=create_shard",
