@@ -195,7 +195,7 @@ class Delivery:
 
     @property
     def _is_full(self) -> bool:
-        """Whether one request to the shop has no room for a further item."""
+        """Return whether a further item would not fit into one request."""
         is_too_long = self._encoded_bytes > IMPORT_PART_BYTES_MAX
         return is_too_long or len(self._lines) == DELIVERY_ITEMS_MAX
 

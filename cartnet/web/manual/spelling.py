@@ -22,7 +22,7 @@ _VERY_LONG_WORD: Final = 8
 """A word with fewer letters keeps its first one, so "candle" is not "handle"."""
 
 _SIMILARITY: Final = 0.85
-"""How similar a word with several errors must be to its correction, from 0 to 1."""
+"""The least similarity, from 0 to 1, of a badly misspelt word to its correction."""
 
 
 class Speller:

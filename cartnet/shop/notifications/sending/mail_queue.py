@@ -90,7 +90,7 @@ ANNOUNCEMENTS_AT_ONCE: Final = 10
 """After this many announcements, other mails that have become due are retried."""
 
 _NUMBER_WAIT_SECONDS: Final = 5
-"""How long after its event a mail may wait for an invoice's number."""
+"""A mail waits for its invoice's number at most this long after its event."""
 
 _NUMBER_POLL_SECONDS: Final = 0.5
 

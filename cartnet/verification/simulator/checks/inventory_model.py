@@ -334,7 +334,7 @@ class InventoryModel(LogModel):
                 self._change_once(index, kind, command)
 
     def _deliver(self, quantities: dict[str, int], add_again: int) -> None:
-        """Add a delivery, unless it lacks a consent. No client corrects one."""
+        """Add a delivery if ``add_again`` allows it. No client sends corrections."""
         earlier = (self._deliveries.get(item, (0, 0)) for item in quantities)
         if any(
             times > add_again and at > self.time - DAY_SECONDS for times, at in earlier
