@@ -18,9 +18,9 @@ from tests.postgres.whole_process import (
     until,
 )
 from tests.shop.books.bookshop import GERMANY, Bookshop
-from tests.shop.customers import test_debts
-from tests.shop.staff_orders import test_on_invoice
+from tests.shop.customers.debt_cases import Debts
 from tests.shop.staff_orders.entries import PHONE_ORDER, begin_cash_sale
+from tests.shop.staff_orders.invoice_cases import DueDates
 
 OVERDUE = OrderFilter(overdue=True, now=2**40)
 
@@ -35,17 +35,8 @@ def shop(engine):
         shop.stop()
 
 
-def test_overdue_orders_are_found_and_counted(shop):
-    test_on_invoice.test_order_is_overdue_a_day_after_its_due_date(shop)
-
-
-def test_due_date_never_changes(shop):
-    test_on_invoice.test_due_date_of_an_early_invoice_never_changes(shop)
-
-
-@pytest.mark.parametrize("debt", test_debts.DEBTS)
-def test_debt_blocks_erasure(shop, debt):
-    test_debts.test_debt_blocks_erasure_until_90_days_after_it_is_due(shop, debt)
+class TestInvoices(DueDates, Debts):
+    """Runs the shared cases on PostgreSQL."""
 
 
 class RaceTests(DatabaseTestCase):

@@ -5,19 +5,11 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base import versions
-from cartnet.base.errors import ApiError
 from cartnet.shop.customers import guest_data
 from cartnet.shop.orders import rules as orders
 from tests.shop.books.bookshop import GERMANY, Bookshop
+from tests.shop.customers.debt_cases import DEBTS, EMAIL, Debts, is_erasable, ship
 from tests.shop.staff_orders.entries import PHONE_ORDER, cancel, enter, reread
-
-DAY = 86_400
-EMAIL = PHONE_ORDER["contact"]["email"]
-DEBTS = {
-    "on invoice": ({"invoice_days": 14}, 14),
-    "on delivery": ({"payment_method": "on_delivery"}, 0),
-}
-"""The arguments of each kind of debt, and the days from shipping to its due date."""
 
 
 @pytest.fixture
@@ -27,32 +19,6 @@ def shop(request):
     shop.change_settings(payment_methods=methods)
     yield shop
     shop.stop()
-
-
-def ship(shop, order):
-    return shop.staff("mark_order", order=order["id"], delivery="shipped")
-
-
-def is_erasable(shop, order, call="erase_guest", **args):
-    try:
-        shop.staff(call, **(args or {"email": EMAIL}))
-    except ApiError as error:
-        if error.details != {"orders": [order["id"]]}:
-            raise
-    return reread(shop, order)["user"] == "~"
-
-
-@pytest.mark.parametrize("debt", DEBTS)
-def test_debt_blocks_erasure_until_90_days_after_it_is_due(shop, debt):
-    terms, days = DEBTS[debt]
-    order = enter(shop, PHONE_ORDER | terms)
-    shop.skip(100 * DAY)
-    ship(shop, order)
-
-    shop.skip((days + 90) * DAY - 60)
-    assert not is_erasable(shop, order)
-    shop.skip(60)
-    assert is_erasable(shop, order)
 
 
 @pytest.mark.parametrize("debt", DEBTS)
@@ -99,3 +65,7 @@ def test_debt_follows_its_account_to_a_new_address(shop):
     shop.staff("change_account", user="eve", email="eve@new.example")
 
     assert reread(shop, order)["contact"]["email"] == "eve@new.example"
+
+
+class TestDebts(Debts):
+    """Runs the shared cases on SQLite."""
