@@ -322,7 +322,7 @@ class InventoryModel(LogModel):
             case (
                 "begin_import" | "add_import_items" | "commit_import" | "cancel_import"
             ):
-                if self._may_change(command["session"]):
+                if self._may_change(command["session"]) and self._may_be_large():
                     self._change_job(kind, command)
             case "add_delivery":
                 self._deliver(command["quantities"], command.get("add_again", 0))
@@ -437,13 +437,14 @@ class InventoryModel(LogModel):
         self.offers.edit(demo, self.table, self.date)
 
     def _may_grow_to(self, table: Table) -> bool:
-        """Return whether the catalogue may grow to ``table``.
+        return self.is_small(table) or self._may_be_large()
 
-        It may become large only once the group has a minimum format version. A new shop
-        of the previous release has none.
+    def _may_be_large(self) -> bool:
+        """Return whether the catalogue may become large, and be imported by jobs.
+
+        It may once the group has a minimum format version. A new shop of the previous
+        release has none.
         """
-        if self.is_small(table):
-            return True
         sql = "SELECT minimum_version FROM machine"
         return bool(self.outcome.cursor.execute(sql).fetchone()[0])
 
