@@ -64,6 +64,8 @@ class ChangeSettings(_Changes, frozen=True):
     from_file: Trusted[Settings] | None = None
 
     def __post_init__(self) -> None:
+        # Only the shop sets this, but programs send back all that they have read.
+        force_setattr(self, "awaits_opening", UNSET)
         # Null means the same as the default, but counts as unused, so it does not shut
         # out the previous release.
         names = filter(upgrade.is_unknown_to_previous_release, self.__struct_fields__)

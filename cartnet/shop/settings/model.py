@@ -251,7 +251,8 @@ class Settings(msgspec.Struct, frozen=True):
         choice to lose its last way to pay while it is open, or to reopen after losing
         it.
     :ivar awaits_opening: Whether the shop has not been open since it started closed.
-        It is false during a holiday. You cannot change it.
+        It is false during a holiday. ``change_settings`` accepts it without changing
+        it, so that you can save the settings that you have read.
     :ivar announcement: One line of plain text at the top of every storefront page.
     :ivar option_aliases: The names or values of options that count as one in filters
         and swatches, and in ``options`` and ``option_values`` of ``find_items``. Items,
@@ -399,7 +400,7 @@ class Settings(msgspec.Struct, frozen=True):
     low_stock_mail: Annotated[bool, Accepts(Flag), Since(versions.V14)] = False
     always_light: Annotated[bool, Accepts(Flag), Public(), Since(versions.V14)] = False
     hide_sold_out: Annotated[bool, Accepts(Flag), Since(versions.V14)] = False
-    awaits_opening: Annotated[bool, Since(versions.V15)] = False
+    awaits_opening: Annotated[bool, Accepts(Flag), Since(versions.V15)] = False
 
     @property
     def seller(self) -> Seller:

@@ -76,7 +76,7 @@ def shop(own_shop: ShopHelper) -> ShopHelper:
     change(own_shop, payment_methods=None, payment="none")
     change(
         own_shop,
-        **dict.fromkeys(saved(own_shop).keys() - {"version", "awaits_opening"}),
+        **dict.fromkeys(saved(own_shop).keys() - {"version"}),
     )
     for each in own_shop.operator.call("list_discounts")["discounts"]:
         own_shop.operator.call("remove_discount", {"code": each["code"]})

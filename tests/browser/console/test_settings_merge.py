@@ -46,7 +46,7 @@ def shop(own_shop: ShopHelper) -> ShopHelper:
     change(own_shop, payment_methods=None, payment="none")
     change(
         own_shop,
-        **dict.fromkeys(saved(own_shop).keys() - {"version", "awaits_opening"}),
+        **dict.fromkeys(saved(own_shop).keys() - {"version"}),
     )
     return own_shop
 

@@ -57,9 +57,7 @@ def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
 @pytest.fixture
 def shop(own_shop: ShopHelper) -> ShopHelper:
     """Provide the shop with its default settings, two sizes of a tea and a pot."""
-    change_settings(
-        own_shop, dict.fromkeys(saved(own_shop).keys() - {"version", "awaits_opening"})
-    )
+    change_settings(own_shop, dict.fromkeys(saved(own_shop).keys() - {"version"}))
     own_shop.operator.call("reset_inventory")
     tea = {"group": "tea-1", "title": "Sencha", "brand": "Yama", "category": "Tea"}
     for size, price in (("100 g", 498), ("500 g", 1900)):

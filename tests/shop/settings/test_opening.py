@@ -89,6 +89,7 @@ def test_only_a_shop_that_has_not_been_open_awaits_its_opening(start):
     assert market.change_settings(name="Teas")["awaits_opening"]
     assert not market.change_settings(closed=False, payment="none")["awaits_opening"]
     assert not market.change_settings(closed=True)["awaits_opening"]
+    assert not market.change_settings(awaits_opening=True)["awaits_opening"]
 
 
 def test_existing_shop_stays_open(start):
