@@ -162,7 +162,7 @@ class BadLineTests(SynchronousTestCase):
             (b', "call": "ping", "stale": 1', "stale must be"),
             (
                 b', "call": "add_to_cart", "stale": true',
-                "stale is allowed only for reads: find_items, find_redirect, get_cart,",
+                "stale is allowed only for reads: check_trial_link, find_items,",
             ),
             (b', "call": "ping", "args": "\\ud800"', "half a surrogate pair"),
             (b', "call": "ping", "args": {"\\u0000": 1}', "NUL"),
