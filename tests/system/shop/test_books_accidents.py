@@ -87,6 +87,7 @@ UNCHANGED_SETTINGS = {
     *("version", "decimals"),  # The currency decides the decimals.
     *("logo", "home_picture"),  # These need an upload, and the next ones a service.
     *("mail_invoices", "withdrawal", "stripe_methods"),
+    "awaits_opening",  # Only the shop sets this.
 }
 
 
