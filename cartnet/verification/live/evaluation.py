@@ -34,6 +34,7 @@ left out, because checking it needs the replicas' database files.
 
 SECTION_BY_INVARIANT: Final = {
     "A": "S10",
+    "C": "S5",
     "D": "S9",
     "F": "feeds",
     "I": "S7",
