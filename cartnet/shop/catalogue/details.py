@@ -365,7 +365,7 @@ class ItemDetails(Arguments, frozen=True, kw_only=True):
                 f"extra_categories must be at most {EXTRA_CATEGORIES_BYTES_MAX} bytes"
                 " long together"
             )
-        if self.text_field and self.text_field.choices:
+        if self.text_field is not None and self.text_field.choices:
             check_choices(self.text_field.choices)
         values = self.filter_values
         if values and len("".join(values).encode()) > FILTER_VALUES_BYTES_MAX:

@@ -159,8 +159,9 @@ def test_the_previous_release_meets_no_new_key(shop):
         [str(number) for number in range(31)],
     ],
 )
-def test_a_list_that_nobody_could_order_from_is_refused(shop, choices):
-    field = {"label": "Grind", "choices": choices}
+@pytest.mark.parametrize("label", ["Grind", ""])
+def test_a_list_that_nobody_could_order_from_is_refused(shop, choices, label):
+    field = {"label": label, "choices": choices}
     assert refusal(shop.set_field, **field)[0] == "bad_request"
     changes = [{"ids": ["kenya"], "text_field": field}]
     assert refusal(shop.write, "change_items", items=changes)[0] == "bad_request"
