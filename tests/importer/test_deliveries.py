@@ -55,6 +55,16 @@ class Shop(ImportingShop):
             running = importer.run("items.csv", replace=False, dry_run=dry_run)
             return run_blocking(running).report
 
+    def find_delivery(self, text):
+        """Return the id that the shop offers for importing a file as a correction."""
+        return answers(self.try_import(text, dry_run=True))["same_delivery"]
+
+    def try_correction(self, text, **options):
+        return self.try_import(text, same_delivery=self.find_delivery(text), **options)
+
+    def correct(self, text):
+        return self.import_text(text, same_delivery=self.find_delivery(text))
+
     def take(self, item, units):
         self.ask("update_inventory", self.operator, item=item, quantity_change=-units)
 
@@ -151,7 +161,7 @@ def test_a_new_delivery_may_share_a_line(shop, other_rows, tea) -> None:
     assert "a new delivery (add_again=1)" in refused.errors[0].reason
     assert "This delivery" not in texts(refused)
 
-    preview = shop.try_import(text, dry_run=True, same_delivery=True)
+    preview = shop.try_correction(text, dry_run=True)
     assert "Nothing more is added to 1 item" in texts(preview)
     shop.import_text(text, add_again=1)
     assert shop.stocks == {"tea": tea, "mug": 8}
@@ -176,7 +186,7 @@ def test_a_corrected_file_adds_only_the_rest(shop) -> None:
     assert "to 1 of the 2 items in this file: 12 of tea" in texts(
         shop.try_import(DELIVERY)
     )
-    report = shop.import_text(DELIVERY, same_delivery=True)
+    report = shop.correct(DELIVERY)
     assert (shop.stocks, report.changed) == ({"tea": 17, "mug": 5}, 1)
 
 
@@ -187,8 +197,8 @@ def test_a_corrected_quantity_adds_only_the_difference(shop, other_rows) -> None
     for before, units in pairwise([5, 7, 9, 5, 0, 5]):
         text = f"SKU,Add stock\ntea,{units}\n{other_rows}"
         assert "same_delivery" in answers(shop.try_import(text))
-        (shown,) = shop.try_import(text, dry_run=True, same_delivery=True).items
-        report = shop.import_text(text, same_delivery=True)
+        (shown,) = shop.try_correction(text, dry_run=True).items
+        report = shop.correct(text)
         assert shop.stocks == {"tea": 5 + units, "mug": mugs}
         assert (shown.stock, report.units_added) == (5 + units, units - before)
 
@@ -197,7 +207,7 @@ def test_a_correction_leaves_other_deliveries_alone(shop) -> None:
     shop.import_text("SKU,Name,Price,Stock\npot,Pot,7.00,0\n")
     shop.import_text(DELIVERY)
     shop.import_text("SKU,Add stock\nmug,20\n", add_again=1)
-    shop.import_text("SKU,Add stock\ntea,12\nmug,4\npot,1\n", same_delivery=True)
+    shop.correct("SKU,Add stock\ntea,12\nmug,4\npot,1\n")
     assert shop.stocks == {"tea": 17, "mug": 2 + 4 + 20, "pot": 1}
 
 
@@ -206,7 +216,7 @@ def test_the_zeros_of_a_template_take_no_other_delivery_back(shop) -> None:
     template = "SKU,Add stock\ntea,{}\nmug,{}\npot,{}\n"
     shop.import_text(template.format(5, 0, 0))
     shop.import_text(template.format(0, 3, 4), add_again=1)
-    report = shop.import_text(template.format(7, 0, 0), same_delivery=True)
+    report = shop.correct(template.format(7, 0, 0))
     assert "Nothing is taken back from 2 items" in texts(report)
     assert shop.stocks == {"tea": 12, "mug": 5, "pot": 4}
 
@@ -214,9 +224,9 @@ def test_the_zeros_of_a_template_take_no_other_delivery_back(shop) -> None:
 def test_a_row_from_another_file_is_corrected_on_its_own(shop) -> None:
     shop.import_text("SKU,Add stock\ntea,12\n")
     shop.import_text("SKU,Add stock\nmug,3\n")
-    (error,) = shop.try_import(DELIVERY.replace("3", "4"), same_delivery=True).errors
+    (error,) = shop.try_correction(DELIVERY.replace("3", "4")).errors
     assert (error.row, shop.stocks) == (3, {"tea": 17, "mug": 5})
-    shop.import_text("SKU,Add stock\nmug,4\n", same_delivery=True)
+    shop.correct("SKU,Add stock\nmug,4\n")
     assert shop.stocks["mug"] == 6
 
 
@@ -224,23 +234,39 @@ def test_a_line_that_later_deliveries_displaced_is_not_added_again(shop) -> None
     shop.import_text(DELIVERY)
     for times in range(1, 6):
         shop.import_text("SKU,Add stock\ntea,1\n", add_again=times)
-    assert shop.try_import(DELIVERY, same_delivery=True).errors
+    assert shop.try_correction(DELIVERY).errors
     assert shop.stocks == {"tea": 22, "mug": 5}
 
 
 def test_a_correction_notices_a_colleague_who_adds_its_new_row(shop) -> None:
     shop.import_text("SKU,Add stock\ntea,12\n")
     shop.before = lambda: shop.import_text("SKU,Add stock\nmug,3\n")
-    shop.import_text(DELIVERY, same_delivery=True)
+    shop.correct(DELIVERY)
     assert shop.stocks == {"tea": 17, "mug": 5}
 
 
-def test_a_delivery_after_the_answer_causes_the_question_again(shop) -> None:
+def test_a_correction_ignores_a_delivery_that_came_after_the_question(shop) -> None:
+    corrected = "SKU,Add stock\ntea,7\n"
     shop.import_text("SKU,Add stock\ntea,5\n")
+    first = shop.find_delivery(corrected)
     shop.run(2)
     shop.import_text("SKU,Add stock\ntea,20\n", add_again=1)
-    report = shop.try_import("SKU,Add stock\ntea,7\n", same_delivery=True, add_again=1)
-    assert (answers(report).get("add_again"), shop.stocks["tea"]) == ("2", 30)
+    shop.import_text(corrected, same_delivery=first)
+    assert shop.stocks["tea"] == 5 + 7 + 20
+
+
+def test_the_correction_of_a_forgotten_delivery_spares_a_later_one(
+    shop, monkeypatch
+) -> None:
+    shop.import_text(DELIVERY)
+    shop.run(5)
+    shop.import_text("SKU,Add stock\ntea,20\n", add_again=1)
+    corrected = DELIVERY.replace("12", "14")
+    first = shop.find_delivery(corrected)
+    monkeypatch.setattr(deliveries, "DELIVERY_KEPT_SECONDS", 4)
+    (error,) = shop.try_import(corrected, same_delivery=first).errors
+    assert "within the last day" in error.reason
+    assert shop.stocks == {"tea": 5 + 12 + 20, "mug": 5}
 
 
 @pytest.mark.parametrize("is_during_import", [False, True])
@@ -252,12 +278,14 @@ def test_a_forgotten_delivery_is_not_added_again_as_a_correction(
         shop.run(3)
 
     shop.import_text(DELIVERY)
+    corrected = DELIVERY.replace("12", "14")
+    delivery_id = shop.find_delivery(corrected)
     if is_during_import:
         shop.before = end_the_day
     else:
         end_the_day()
-    (error,) = shop.try_import(DELIVERY.replace("12", "14"), same_delivery=True).errors
-    assert "no delivery" in error.reason
+    (error,) = shop.try_import(corrected, same_delivery=delivery_id).errors
+    assert "an older one cannot be corrected" in error.reason
     assert shop.stocks == {"tea": 17, "mug": 5}
 
 
@@ -265,7 +293,7 @@ def test_a_removed_item_has_no_delivery_to_correct(shop) -> None:
     text = "SKU,Name,Price,Add stock\npot,Pot,7.00,4\n"
     shop.import_text(text)
     shop.ask("remove_item", shop.operator, item="pot")
-    (error,) = shop.try_import(text, same_delivery=True).errors
+    (error,) = shop.try_correction(text).errors
     assert "was removed" in error.reason
     shop.import_text(text, add_again=1)
     assert shop.stocks["pot"] == 4
@@ -273,7 +301,7 @@ def test_a_removed_item_has_no_delivery_to_correct(shop) -> None:
 
 def test_a_retry_ends_although_a_colleague_has_corrected_the_delivery(shop) -> None:
     shop.try_import(DELIVERY, key="k")
-    shop.import_text(DELIVERY.replace("12", "14"), same_delivery=True)
+    shop.correct(DELIVERY.replace("12", "14"))
     shop.before = lambda: pytest.fail("The shop would refuse this call for ever.")
     assert shop.try_import(DELIVERY, key="k").imported
     assert shop.stocks == {"tea": 19, "mug": 5}
@@ -283,30 +311,30 @@ def test_a_retry_of_a_correction_adds_nothing(shop) -> None:
     shop.import_text("SKU,Add stock\ntea,5\n")
     shop.loses_response = True
     with pytest.raises(ApiError, match="may not have been added"):
-        shop.try_import(DELIVERY, same_delivery=True)
+        shop.try_correction(DELIVERY)
     shop.take("tea", 4)
-    shop.import_text(DELIVERY, same_delivery=True)
+    shop.correct(DELIVERY)
     assert shop.stocks == {"tea": 13, "mug": 5}
 
 
 def test_the_rest_of_a_delivery_may_have_had_its_own_file(shop) -> None:
     shop.import_text("SKU,Add stock\ntea,12\n")
     shop.import_text("SKU,Add stock\nmug,3\n")
-    shop.import_text(DELIVERY, same_delivery=True)
+    shop.correct(DELIVERY)
     assert shop.stocks == {"tea": 17, "mug": 5}
 
 
 def test_a_correction_puts_back_only_what_was_taken(shop) -> None:
     shop.import_text("SKU,Add stock\nmug,-10\n")
-    shop.import_text("SKU,Add stock\nmug,-1\n", same_delivery=True)
+    shop.correct("SKU,Add stock\nmug,-1\n")
     assert shop.stocks["mug"] == 1
 
 
 def test_two_people_may_make_the_same_correction(shop) -> None:
     shop.import_text(DELIVERY)
     text = DELIVERY.replace("12", "14")
-    shop.before = lambda: shop.import_text(text, same_delivery=True)
-    shop.import_text(text, same_delivery=True)
+    shop.before = lambda: shop.correct(text)
+    shop.correct(text)
     assert shop.stocks == {"tea": 19, "mug": 5}
 
 
@@ -336,7 +364,7 @@ def test_new_items_get_their_units_once(shop) -> None:
     text = "SKU,Name,Price,Stock,Add stock\npot,Pot,7.00,,4\ncup,Cup,3.00,1,4\n"
     report = shop.import_text(text, stock=100)
     assert (report.added, report.changed) == (2, 0)
-    shop.import_text(text, same_delivery=True)
+    shop.correct(text)
     assert (shop.stocks["pot"], shop.stocks["cup"]) == (4, 5)
 
 

@@ -68,7 +68,8 @@ class ImportOptions:
     :ivar signed_stock: whether a stock such as +12 is added or set. With None, it is
         set, and the report asks.
     :ivar add_again: the report's value for adding a recent delivery once more, or 0.
-    :ivar same_delivery: whether the file repeats or corrects a recent delivery.
+    :ivar same_delivery: the report's id of the recent delivery that the file repeats
+        or corrects, if any.
     :ivar content_from_options: whether an option such as 250 g becomes the net content
         of an item that has none.
     :ivar corrections: the user's replacements for the text of certain cells.
@@ -97,7 +98,7 @@ class ImportOptions:
     update_options: bool = False
     signed_stock: SignedStock | None = None
     add_again: int = 0
-    same_delivery: bool = False
+    same_delivery: str = ""
     content_from_options: bool = False
     inferred_prices: PriceReading | None = None
     timezone: str = "UTC"

@@ -68,8 +68,9 @@ _NOT_TAKEN_BACK: Final = Note(
 )
 
 _FORGOTTEN: Final = (
-    "the file's items have had no delivery within the last day, and an older one cannot"
-    " be corrected: change the stock on the products' pages"
+    "the delivery that this file corrects added to none of its items within the last"
+    " day, and an older one cannot be corrected: change the stock on the products'"
+    " pages"
 )
 _IN_OTHER_DELIVERY: Final = (
     "this item has had a delivery within the last day, but not the one that this file"
@@ -221,30 +222,27 @@ class Delivery:
         self._batch = sha256(identity).hexdigest()
         options = self._parsed.options
         self._is_retry = any(each.batch == self._batch for each in delivered.lines)
-        # With ``add_again``, a correction is refused if a delivery has come since.
-        is_unconditional = options.same_delivery and not options.add_again
-        is_answered = is_unconditional or delivered.times <= options.add_again
-        if not (is_answered or self._is_retry):
+        if options.same_delivery:
+            self._correct(options.same_delivery, delivered.lines)
+        elif delivered.times > options.add_again and not self._is_retry:
             self._unconfirmed = delivered
             return
-        if options.same_delivery:
-            self._correct(delivered.lines)
         for item, line in list(self._lines.items()):
             if not (line.quantity or line.earlier):
                 del self._lines[item]
             elif line.outcome.stock + line.units < 0:
                 self.findings.add(_TOO_FEW, line.row)
 
-    def _correct(self, delivered: Sequence[DeliveredLine]) -> None:
-        """Make the file a correction of the delivery that it resembles most."""
-        if not delivered:
+    def _correct(self, delivery_id: str, delivered: Sequence[DeliveredLine]) -> None:
+        """Make the file a correction of the delivery that the user was asked about."""
+        original = [each for each in delivered if _short_id(each.batch) == delivery_id]
+        if not original:
             self._refuse(min(line.row for line in self._lines.values()), _FORGOTTEN)
             return
         for each in delivered:
             line = self._lines[each.item]
             if line.quantity and line.outcome.stock_before is None:
                 self._refuse(line.row, _REMOVED)
-        original = self._most_similar(delivered)
         self._batch, self._is_correction = original[0].batch, True
         for each in original:
             line = self._lines[each.item]._replace(earlier=each)
@@ -338,16 +336,21 @@ class Delivery:
             f"{_format_age(min(each.age for each in original))}, a delivery added to"
             f" {items} in this file: {abbreviate(labels, len(rows))}."
         )
-        times = self._unconfirmed.times
+        times, same = self._unconfirmed.times, _short_id(original[0].batch)
         reason = (
             "this item has had a delivery within the last day: choose whether this is a"
-            f" new delivery (add_again={times}) or the same one (same_delivery=true)"
+            f" new delivery (add_again={times}) or the same one (same_delivery={same})"
         )
         rest = "If it is the same delivery, you can add only the difference."
         return parsed.remark(rows[0][0], "add_stock", reason), [
             Notice(repeated, {"add_again": str(times)}),
-            Notice(rest, {"same_delivery": "true"}),
+            Notice(rest, {"same_delivery": same}),
         ]
+
+
+def _short_id(batch: str) -> str:
+    """Return a delivery's id in a form that is short enough to type."""
+    return sha256(batch.encode()).hexdigest()[:12]
 
 
 def _format_age(seconds: int) -> str:

@@ -210,8 +210,10 @@ def add_parser(commands: Subparsers) -> None:
     )
     repeated.add_argument(
         "--same-delivery",
-        action="store_true",
-        help="add only the difference to a delivery of the last day",
+        default="",
+        metavar="ID",
+        help="add only the difference to a delivery of the last day; the refusal gives"
+        " its ID",
     )
     parser.add_argument(
         "--all-cells",

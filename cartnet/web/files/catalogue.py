@@ -331,7 +331,7 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         content_from_options=_parse_flag(query, "content_from_options"),
         signed_stock=signed,
         add_again=_parse_count(query, "add_again") or 0,
-        same_delivery=_parse_flag(query, "same_delivery"),
+        same_delivery=query.get("same_delivery", ""),
         preview=_parse_flag(query, "preview"),
     )
     try:

@@ -246,10 +246,10 @@ FILE_ROUTES: Final = (
                 " once",
             },
             "same_delivery": {
-                **_FLAG,
-                "description": "add only the difference to the last day's delivery"
-                " that the file resembles most. If you also pass the refusal's"
-                " `add_again`, a delivery that has come since causes a new refusal",
+                "type": "string",
+                "description": "add only the difference to a delivery of the last day."
+                " A notice of the refusal gives the id of the one that the file"
+                " resembles most. It takes precedence over `add_again`",
             },
             "skip_bad_rows": {
                 **_FLAG,

@@ -35,15 +35,16 @@ const UNITS = { whole: "They are whole amounts", cents: "They are cents" };
 
 /**
  * The questions about stock that must be answered before an import, by the option of the notice
- * that raises each. `answers` takes that option's value, and gives each button's label and options.
+ * that raises each. `answers` takes all the notices' options, and gives each button's label and
+ * options.
  */
 const STOCK_QUESTIONS = {
   add_again: {
     request: "Choose whether this is a new delivery.",
     title: "Is this a new delivery?",
-    answers: (times) => [
-      ["New delivery: add everything", { add_again: times, same_delivery: "false" }],
-      ["Same delivery: add the difference", { add_again: times, same_delivery: "true" }],
+    answers: ({ add_again, same_delivery }) => [
+      ["New delivery: add everything", { add_again }],
+      ["Same delivery: add the difference", { same_delivery }],
     ],
   },
   signed_stock: {
@@ -59,10 +60,10 @@ const STOCK_QUESTIONS = {
 
 /** Return the first open question about stock, with its `text` and `answers`, or null. */
 export function findStockQuestion({ notices }) {
+  const offered = Object.assign({}, ...notices.map(({ options }) => options));
   for (const [name, question] of Object.entries(STOCK_QUESTIONS)) {
     const notice = notices.find(({ options = {} }) => options[name]);
-    if (notice)
-      return { text: notice.text, ...question, answers: question.answers(notice.options[name]) };
+    if (notice) return { text: notice.text, ...question, answers: question.answers(offered) };
   }
   return null;
 }
