@@ -706,6 +706,11 @@ CAUSES: Final = (
         " `details.version`",
     ),
     Cause(
+        "put_staff put_sale preview_sale put_discount",
+        "shop.machines.content_versions:OUTDATED",
+        "`expected_version` is not the stored version",
+    ),
+    Cause(
         "put_page remove_page",
         "shop.pages.rules:CHANGED",
         "`expected_version` is not the page's version",

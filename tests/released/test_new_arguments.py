@@ -22,6 +22,8 @@ from tests.released import FROZEN, FROZEN_RELEASE, source
 
 pytestmark = pytest.mark.standard
 
+CONDITIONS = ("expected_version", "if_absent")
+
 
 def omits_default(argument):
     """Return whether an argument is not encoded while it has its default."""
@@ -45,6 +47,8 @@ def unmarked(call, released):
         for name, annotation in annotated_fields(call.arguments, kind).items()
         if annotation.since > FROZEN and (name,) not in known
     ]
+    # A precondition stores nothing, so it need not shut anybody out.
+    added += [(e,) for e in annotated_fields(call.arguments, Needs) if e in CONDITIONS]
     for each in list_arguments(call.arguments):
         name = ".".join((call.name, *each.path))
         if any(each.path[: len(path)] == path for path in added):

@@ -32,6 +32,7 @@ NEWER_CALLS = {
     "catalogue/size.py": 1,
     "discounts/rules.py": 4,
     "discounts/selection.py": 1,
+    "machines/content_versions.py": 1,
     "notifications/confirmations.py": 4,
     "orders/app_holds.py": 1,
     "orders/copies.py": 1,

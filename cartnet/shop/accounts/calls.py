@@ -63,6 +63,7 @@ from cartnet.shop.api.identity import (
     IdentityArgs,
     OwnAccount,
 )
+from cartnet.shop.api.preconditions import ExpectedVersion, IfAbsent
 from cartnet.shop.sessions.users import OPERATOR
 
 TOKEN_DAYS_DEFAULT: Final = 365
@@ -247,12 +248,16 @@ class PutStaffArgs(Arguments, frozen=True):
 
     :ivar if_absent: Fails with ``conflict`` if the account is already on the staff with
         other rights.
+    :ivar expected_version: The ``version`` from ``list_staff``. If somebody has changed
+        or removed the rights since then, the call fails with ``conflict``, unless
+        they already equal ``rights``.
     """
 
     user: Logged[SingleLine]
     rights: Logged[RightsOrEmpty]
     created_at: Trusted[Timestamp] = 0
-    if_absent: Annotated[Flag | None, Omittable(versions.V15)] = None
+    if_absent: IfAbsent = None
+    expected_version: ExpectedVersion = None
 
 
 class CreateTokenArgs(Arguments, frozen=True):

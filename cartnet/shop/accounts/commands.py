@@ -232,6 +232,7 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
         same name from inheriting the rights.
     :ivar if_absent: Whether to reject the command if the account has other rights. The
         same rights are accepted, so that the command can be repeated.
+    :ivar expected_version: The version that any other rights must have.
     """
 
     call = "put_staff"
@@ -242,6 +243,7 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
     rights: tuple[str, ...]
     created_at: int = 0
     if_absent: Annotated[bool | None, Since(versions.V15)] = None
+    expected_version: Annotated[int | None, Since(versions.V15)] = None
 
 
 class RemoveStaff(Command, frozen=True, tag="remove_staff"):

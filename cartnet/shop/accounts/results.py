@@ -100,10 +100,14 @@ class Tokens(msgspec.Struct, frozen=True):
 
 
 class StaffMember(msgspec.Struct, frozen=True):
-    """An account that has staff rights."""
+    """An account that has staff rights.
+
+    :ivar version: A number that changes with the rights.
+    """
 
     user: str
     rights: tuple[str, ...]
+    version: int = 0
 
 
 class Staff(msgspec.Struct, frozen=True, omit_defaults=True):

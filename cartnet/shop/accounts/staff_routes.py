@@ -56,6 +56,8 @@ class StaffRoutes:
             context.args,
         )
         staff_args: dict[str, object] = {"user": args.user, "rights": args.rights}
+        if args.expected_version is not None:
+            staff_args["expected_version"] = args.expected_version
         if args.if_absent:
             staff_args["if_absent"] = True
         elif not args.rights:

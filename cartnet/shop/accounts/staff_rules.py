@@ -17,6 +17,7 @@ from cartnet.shop.accounts.commands import (
 from cartnet.shop.accounts.results import Staff, StaffMember, Token, Tokens
 from cartnet.shop.accounts.tables import AccountRow, ApiTokenRow, StaffMemberRow
 from cartnet.shop.accounts.totp import rules as totp
+from cartnet.shop.machines.content_versions import OUTDATED, compute_version
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, RIGHTS
 
@@ -101,6 +102,8 @@ def put_staff(tables: Tables, command: PutStaff) -> Staff | CommandRejected:
     if command.if_absent and held and {*held} != {*command.rights}:
         return ALREADY_STAFF
     known = tables.get(StaffMemberRow, command.user)
+    if _is_outdated(command, known):
+        return OUTDATED
     if command.rights:
         if known is None and len(list_staff(tables).staff) >= STAFF_MAX:
             return TOO_MANY_STAFF
@@ -109,6 +112,12 @@ def put_staff(tables: Tables, command: PutStaff) -> Staff | CommandRejected:
     elif known is not None:
         tables.remove(known)
     return list_staff(tables)
+
+
+def _is_outdated(command: PutStaff, row: StaffMemberRow | None) -> bool:
+    stored = _to_member(row) if row else StaffMember(command.user, ())
+    is_repeat = {*stored.rights} == {*command.rights}
+    return not is_repeat and command.expected_version not in (None, stored.version)
 
 
 def remove_staff(tables: Tables, command: RemoveStaff) -> Staff:
@@ -125,8 +134,12 @@ def remove_staff(tables: Tables, command: RemoveStaff) -> Staff:
 def list_staff(tables: Tables) -> Staff:
     """Return all staff members, ordered by username."""
     rows = tables.select(StaffMemberRow, "TRUE ORDER BY username")
-    members = [StaffMember(each.username, tuple(each.rights.split())) for each in rows]
-    return Staff(tuple(members), totp.is_required(tables))
+    return Staff(tuple(map(_to_member, rows)), totp.is_required(tables))
+
+
+def _to_member(row: StaffMemberRow) -> StaffMember:
+    rights = tuple(row.rights.split())
+    return StaffMember(row.username, rights, compute_version(*sorted(rights)))
 
 
 def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]:

@@ -40,7 +40,7 @@ class Omittable:
 
     New arguments without this annotation are sent regardless, and an older peer rejects
     the call. For example, a checkout must fail rather than go through without its
-    shipping cost. A group below that version leaves the argument out of its command.
+    shipping cost.
     """
 
     since: int

@@ -6,7 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
-from msgspec.structs import fields, force_setattr, replace
+from msgspec.structs import force_setattr, replace
 from twisted.internet.defer import CancelledError, Deferred, fail
 from twisted.python.failure import Failure
 
@@ -18,7 +18,7 @@ from cartnet.replication.objects.group import time_at, writers_version
 from cartnet.replication.objects.store import Versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api import calls
-from cartnet.shop.api.annotations import Needs, Omittable, annotated_fields
+from cartnet.shop.api.annotations import Needs, annotated_fields
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
@@ -287,8 +287,6 @@ class Dispatcher:
         """Build the command that the call's definition specifies."""
         key = context.request.key
         command: KeyedCommand = context.call.build_command(session, key, context.args)
-        if self.store.version < versions.NEWEST:
-            command = _without_omittable(command, context.call, self.store.version)
         if context.by_kind and isinstance(command, KeyedCommand):
             return replace(command, by_kind=context.by_kind)
         return command
@@ -412,15 +410,3 @@ def _outcome_unknown() -> ApiError:
         "the write timed out and may still be applied: retry with the same "
         "idempotency key to get the result",
     )
-
-
-def _without_omittable(
-    command: KeyedCommand, call: AnyCall, version: int
-) -> KeyedCommand:
-    """Reset the omittable fields that a follower at format ``version`` cannot read."""
-    omittable = annotated_fields(call.arguments, Omittable)
-    newer = [name for name, each in omittable.items() if each.since > version]
-    if not newer:
-        return command
-    defaults = {e.name: e.default for e in fields(command) if e.name in newer}
-    return replace(command, **defaults)

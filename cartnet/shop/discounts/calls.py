@@ -15,6 +15,7 @@ from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Positive, SingleLine, Timestamp, Total
+from cartnet.shop.api.preconditions import ExpectedVersion
 from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.discounts.results import Discount, Discounts
@@ -106,6 +107,8 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     :ivar shipping_methods: Limits free shipping to these methods.
     :ivar once_per_customer: Limits the code to one use for each email address.
     :ivar if_absent: Fails with ``conflict`` if the code already exists.
+    :ivar expected_version: The ``version`` from ``list_discounts``. If somebody has
+        changed or removed the code since then, the call fails with ``conflict``.
     :ivar exclude_reduced: Leaves out reduced items, including those in a sale.
     """
 
@@ -120,6 +123,7 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     shipping_methods: _MethodIds | None = None
     once_per_customer: Flag | None = None
     if_absent: Flag | None = None
+    expected_version: ExpectedVersion = None
     by: Trusted[SingleLine] | None = None
 
     def __post_init__(self) -> None:

@@ -61,6 +61,7 @@ class PutDiscount(StaffCommand, frozen=True, tag="put_discount"):
     once_per_customer: Annotated[bool | None, Since(versions.V10)] = None
     salt: Annotated[str | None, Since(versions.V10)] = None
     if_absent: Annotated[bool | None, Since(versions.V11)] = None
+    expected_version: Annotated[int | None, Since(versions.V15)] = None
 
 
 class RemoveDiscount(KeyedCommand, frozen=True, tag="remove_discount"):

@@ -57,7 +57,16 @@ class Discount(msgspec.Struct, frozen=True):
         return self.free_shipping and (not methods or method in methods)
 
 
+class ListedDiscount(Discount, frozen=True):
+    """A discount code in the list of all codes.
+
+    :ivar version: A number that changes with the terms, but not with ``used``.
+    """
+
+    version: int = 0
+
+
 class Discounts(msgspec.Struct, frozen=True):
     """All discount codes, sorted by code."""
 
-    discounts: tuple[Discount, ...]
+    discounts: tuple[ListedDiscount, ...]

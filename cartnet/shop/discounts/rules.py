@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Final, Literal
 
 import msgspec
 from msgspec import UNSET
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from cartnet.replication.objects import group
 from cartnet.shop.discounts import once
-from cartnet.shop.discounts.results import Discount, Discounts
+from cartnet.shop.discounts.results import Discount, Discounts, ListedDiscount
 from cartnet.shop.discounts.selection import (
     EVERYTHING,
     SELECTION_ENTRIES_MAX,
@@ -22,6 +22,7 @@ from cartnet.shop.discounts.selection import (
     Selection,
 )
 from cartnet.shop.discounts.tables import DiscountRow
+from cartnet.shop.machines.content_versions import OUTDATED, compute_version
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
@@ -83,12 +84,28 @@ def any_exist(tables: Tables) -> bool:
 
 def list_all(tables: Tables) -> Discounts:
     rows = sorted(tables.select(DiscountRow, "removed = 0"), key=lambda row: row.code)
-    return Discounts(tuple(map(_to_response, rows)))
+    return Discounts(tuple(map(_to_listed, rows)))
+
+
+def _to_listed(row: DiscountRow) -> ListedDiscount:
+    return ListedDiscount(**asdict(_to_response(row)), version=_version_of(row))
+
+
+def _version_of(row: DiscountRow | None) -> int:
+    if row is None or row.removed:
+        return 0
+    return compute_version(
+        *(row.percent, row.amount, row.free_shipping, row.shipping_methods),
+        *(row.minimum, row.starts_at, row.ends_at, row.uses),
+        *(row.selection, row.once_per_customer),
+    )
 
 
 def put(tables: Tables, command: PutDiscount) -> CommandRejected | None:
     """Create or replace a code, or return the reason for rejecting the command."""
     old = tables.get(DiscountRow, command.code)
+    if command.expected_version not in (None, _version_of(old)):
+        return OUTDATED
     selection, methods = EVERYTHING, None
     if old is None or old.removed:
         tables.flush()

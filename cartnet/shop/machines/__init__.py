@@ -14,6 +14,7 @@ Read in this order::
     tables.py             the table of idempotency keys
     idempotency.py        stores outcomes by idempotency key
     stored_rejections.py  the rejection messages that must never change
+    content_versions.py   the versions that reveal a concurrent edit
     old_rules.py          the format versions at which the rules have changed
     owner_notices.py      the queue of notices to be mailed to the owner
     daily_notices.py      the queue for the mails that the owner gets once a day

@@ -6,12 +6,12 @@ from typing import Annotated, Final, cast
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import SingleLine, Total
+from cartnet.shop.api.field_types import SingleLine
+from cartnet.shop.api.preconditions import ExpectedVersion
 from cartnet.shop.pages import rules
 from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.pages.results import ContentPage, PageList, PagePreview
@@ -62,7 +62,7 @@ class PutPageArgs(Arguments, frozen=True):
     slug: Logged[Slug]
     title: SingleLine
     text: Markdown
-    expected_version: Annotated[Total | None, Omittable(versions.V15)] = None
+    expected_version: ExpectedVersion = None
     by: Trusted[SingleLine] | None = None
 
 
@@ -74,7 +74,7 @@ class RemovePageArgs(Arguments, frozen=True):
     """
 
     slug: Logged[Slug]
-    expected_version: Annotated[Total | None, Omittable(versions.V15)] = None
+    expected_version: ExpectedVersion = None
     by: Trusted[SingleLine] | None = None
 
 

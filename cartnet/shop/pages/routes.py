@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.base.timeouts import limit_threads, observe
+from cartnet.shop.machines.content_versions import compute_version
 from cartnet.shop.pages import calls
 from cartnet.shop.pages.results import ContentPage, PagePreview
-from cartnet.shop.pages.rules import OWN_PAGES_MAX, compute_version
+from cartnet.shop.pages.rules import OWN_PAGES_MAX
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment

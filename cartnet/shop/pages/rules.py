@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hashlib import sha256
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.machines.content_versions import compute_version
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.pages.results import PageList, PageSummary
 from cartnet.shop.pages.tables import PageRow
@@ -24,15 +24,6 @@ TOO_MANY: Final = stored_rejection(
 CHANGED: Final = stored_rejection(
     "conflict", "The page has changed since you read it. Read it again, and retry."
 )
-
-
-def compute_version(title: str, text: str) -> int:
-    """Return a page's version: a positive hash that JavaScript's numbers can hold.
-
-    Unlike a counter, it also reveals a write by an older release, and never stands for
-    another text after a restore, or after the page was removed and written again.
-    """
-    return 1 + int.from_bytes(sha256(f"{title}\n{text}".encode()).digest()[:6])
 
 
 def _has_changed(row: PageRow | None, expected_version: int | None) -> bool:

@@ -6,14 +6,14 @@ from typing import Annotated, Final, override
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.categories import category_path
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import Flag, ItemId, SingleLine, Timestamp
+from cartnet.shop.api.field_types import ItemId, SingleLine, Timestamp
+from cartnet.shop.api.preconditions import ExpectedVersion, IfAbsent
 from cartnet.shop.discounts.selection import Categories, Groups, ItemIds, SelectionArgs
 from cartnet.shop.sales import rules
 from cartnet.shop.sales.commands import PutSale, RemoveSale
@@ -46,6 +46,8 @@ class PutSaleArgs(SelectionArgs, frozen=True):
     :ivar exclude_reduced: Skips the items whose stored ``compare_at_price`` exceeds
         their stored ``price``.
     :ivar if_absent: Fails with ``conflict`` if a sale already has this name.
+    :ivar expected_version: The ``version`` from ``list_sales``. If somebody has changed
+        or removed the sale since then, the call fails with ``conflict``.
     """
 
     sale: Logged[SaleName]
@@ -56,7 +58,8 @@ class PutSaleArgs(SelectionArgs, frozen=True):
     excluded_groups: Groups | None = None
     excluded_items: ItemIds | None = None
     by: Trusted[SingleLine] | None = None
-    if_absent: Annotated[Flag | None, Omittable(versions.V15)] = None
+    if_absent: IfAbsent = None
+    expected_version: ExpectedVersion = None
 
     @override
     def __post_init__(self) -> None:

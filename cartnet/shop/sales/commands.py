@@ -38,6 +38,7 @@ class PutSale(StaffCommand, frozen=True, tag="put_sale"):
     excluded_groups: Annotated[tuple[str, ...] | None, Since(versions.V10)] = None
     excluded_items: Annotated[tuple[str, ...] | None, Since(versions.V10)] = None
     if_absent: Annotated[bool | None, Since(versions.V15)] = None
+    expected_version: Annotated[int | None, Since(versions.V15)] = None
 
     @override
     def key_arguments(self) -> list[Any]:

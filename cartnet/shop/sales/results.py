@@ -14,6 +14,7 @@ class ListedSale(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar ends_at: The first second after the sale. Without it, the sale runs until it
         is removed.
     :ivar exclude_reduced: Whether it skips items whose stored price is already reduced.
+    :ivar version: A number that changes with the terms, but not with the state.
     """
 
     sale: str
@@ -28,6 +29,7 @@ class ListedSale(msgspec.Struct, frozen=True, omit_defaults=True):
     excluded_categories: tuple[str, ...] = ()
     excluded_groups: tuple[str, ...] = ()
     excluded_items: tuple[str, ...] = ()
+    version: int = 0
 
 
 class ListedSales(msgspec.Struct, frozen=True, omit_defaults=True):

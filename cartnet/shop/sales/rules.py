@@ -28,6 +28,7 @@ from cartnet.shop.discounts.selection import (
     SELECTION_ENTRIES_MAX,
     TOO_MANY_ENTRIES,
 )
+from cartnet.shop.machines.content_versions import OUTDATED, compute_version
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.sales import exclusions
 from cartnet.shop.sales.results import ListedSale, ListedSales
@@ -106,6 +107,16 @@ def _to_response(sale: DatedSale, at: int) -> ListedSale:
         excluded_categories=excluded.categories,
         excluded_groups=excluded.groups,
         excluded_items=excluded.items,
+        version=_version_of(sale),
+    )
+
+
+def _version_of(sale: DatedSale) -> int:
+    selected, excluded = sale.selection, exclusions.merged(sale)
+    return compute_version(
+        *(sale.percent, sale.starts_at, sale.ends_at, selected.exclude_reduced),
+        *(selected.categories, selected.groups, selected.items),
+        *(excluded.categories, excluded.groups, excluded.items),
     )
 
 
@@ -135,6 +146,8 @@ def updated(
     """Return a sale as a command would leave it at the time ``at``."""
     if old and command.if_absent:
         return _EXISTS
+    if command.expected_version not in (None, _version_of(old) if old else 0):
+        return OUTDATED
     earliest = at if old is None else min(at, old.starts_at)
     excluded = exclusions.requested(old, command)
     new = DatedSale(

@@ -756,7 +756,7 @@ def test_product_tax_class_and_weight(browsers: Browsers, shop: ShopHelper) -> N
 
 def discounts(shop: ShopHelper) -> dict[str, dict[str, Any]]:
     listed = shop.operator.call("list_discounts")["discounts"]
-    return {each["code"]: each for each in listed}
+    return {each["code"]: each | {"version": None} for each in listed}
 
 
 def test_create_edit_and_remove_a_discount(

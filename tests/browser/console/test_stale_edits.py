@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper
@@ -21,6 +22,7 @@ def save_in_vain(form: Locator, error: str) -> None:
 
 
 def test_staff_member(browsers: Browsers, shop: ShopHelper) -> None:
+    browsers.allow_error("409")
     user = shop.create_account("colleague")
 
     def grant(*rights: str) -> None:
@@ -40,7 +42,7 @@ def test_staff_member(browsers: Browsers, shop: ShopHelper) -> None:
     row = page.get_by_role("row").filter(has_text=user)
     form = add_products()
     grant("orders")
-    save_in_vain(form, "has been changed")
+    save_in_vain(form, "changed or removed")
     assert granted() == [["orders"]]
 
     expect(row).not_to_contain_text("Settings")
@@ -50,13 +52,13 @@ def test_staff_member(browsers: Browsers, shop: ShopHelper) -> None:
 
     form = add_products()
     grant()
-    save_in_vain(form, "has been removed")
+    save_in_vain(form, "changed or removed")
     assert granted() == []
     expect(row).to_have_count(0)
 
 
 def test_sale_and_code(browsers: Browsers, shop: ShopHelper) -> None:
-    browsers.allow_error("ERR_FAILED")
+    browsers.allow_error("ERR_FAILED|409")
     name = shop.unique_name("Spring")
     sale = {"sale": name, "starts_at": 4_000_000_000, "ends_at": 4_100_000_000}
     code = {"code": "STALE"}
@@ -66,15 +68,15 @@ def test_sale_and_code(browsers: Browsers, shop: ShopHelper) -> None:
 
     form = edit(page, f"Edit {name}")
     shop.operator.call("put_sale", {**sale, "percent": "15"})
-    save_in_vain(form, "has been changed")
+    save_in_vain(form, "changed or removed")
     expect(page.get_by_role("row").filter(has_text=name)).to_contain_text("15 % off")
     form = edit(page, f"Edit {name}")
     shop.operator.call("remove_sale", {"sale": name})
-    save_in_vain(form, "has been removed")
+    save_in_vain(form, "changed or removed")
 
     form = edit(page, "Edit STALE")
     shop.operator.call("put_discount", {**code, "percent": "50", "uses": 3})
-    save_in_vain(form, "has been changed")
+    save_in_vain(form, "changed or removed")
     expect(page.get_by_role("row").filter(has_text="STALE")).to_contain_text("0 of 3")
 
     # After a lost response, the dialog does not take its own change for a colleague's.
@@ -92,3 +94,34 @@ def test_sale_and_code(browsers: Browsers, shop: ShopHelper) -> None:
     click(form, "Save")
     expect(form).to_be_hidden()
     shop.operator.call("remove_discount", code)
+
+
+@pytest.mark.parametrize(
+    ("status", "code", "message"),
+    [
+        (503, "unavailable", "it is still being upgraded: omit {} until then"),
+        (400, "bad_request", 'put_staff has no argument "{}"; it takes: user, rights'),
+    ],
+)
+def test_dialogs_work_during_an_upgrade(
+    browsers: Browsers, shop: ShopHelper, status: int, code: str, message: str
+) -> None:
+    def refuse_conditions(route: Route) -> None:
+        match [*{*(route.request.post_data_json or ())} - {"rights"}]:
+            case [name]:
+                error = {"code": code, "message": message.format(name)}
+                route.fulfill(status=status, json={"error": error})
+            case _:
+                route.fallback()
+
+    browsers.allow_error(str(status))
+    user = shop.create_account("colleague")
+    page = open_page(browsers, shop, "staff")
+    page.route("**/api/v1/staff/*", refuse_conditions)
+    form = edit(page, "Add staff member …", "Add staff member")
+    fill(form, {"Username": user})
+    click(form, "Add")
+    form = edit(page, f"Edit permissions of {user}", f"Permissions of {user}")
+    form.get_by_role("checkbox", name="Products").check()
+    click(form, "Save")
+    expect(page.get_by_role("row").filter(has_text=user)).to_contain_text("Products")

@@ -192,6 +192,7 @@ def test_rename_that_is_cancelled(browsers, shop):
 @pytest.mark.parametrize("shop", ["replicas"], indirect=True)
 @pytest.mark.parametrize("kind", ["sale", "discount"])
 def test_dialog_that_was_open_does_not_bring_the_old_name_back(browsers, shop, kind):
+    browsers.allow_error("409")
     call = shop.operator.call
     shop.put_item("POT", "Pot", category="Home")
     names, fields = {
@@ -206,5 +207,5 @@ def test_dialog_that_was_open_does_not_bring_the_old_name_back(browsers, shop, k
     modal = dialog(page, "Edit S")
     click(modal, "Save")
 
-    expect(modal).to_contain_text("has been changed meanwhile")
+    expect(modal).to_contain_text("changed or removed meanwhile")
     assert call(f"list_{kind}s")[f"{kind}s"][0][names] == ["House"]

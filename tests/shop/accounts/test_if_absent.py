@@ -6,14 +6,13 @@ from functools import partial
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from tests.shop.market import Market
 
 
 @pytest.fixture
-def market(request):
-    market = Market(version=getattr(request, "param", versions.NEWEST))
+def market():
+    market = Market()
     market.ask("create_account", username="ada", password="correct horse")
     yield market
     market.stop()
@@ -49,11 +48,3 @@ def test_sale(market):
         put_sale(market, "50", if_absent=True)
 
     assert put_sale(market, "20") == "20"
-
-
-@pytest.mark.parametrize("market", [versions.OLDEST_SERVED], indirect=True)
-def test_the_forms_work_during_a_rolling_upgrade(market):
-    assert rights_after(market, "orders", if_absent=True) == [["orders"]]
-    assert put_sale(market, "10", if_absent=True) == "10"
-
-    assert b"if_absent" not in b"".join(market.groups["it"].entries)

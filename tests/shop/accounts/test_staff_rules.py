@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from unittest.mock import ANY
+
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import CommandRejected
@@ -121,7 +123,8 @@ class StaffTests(SynchronousTestCase):
         self.put("ann", "orders")
         members = self.put("ann", "orders", "customers")
 
-        self.assertEqual(members, Staff((StaffMember("ann", ("orders", "customers")),)))
+        ann = StaffMember("ann", ("orders", "customers"), ANY)
+        self.assertEqual(members, Staff((ann,)))
         self.assertEqual(self.rights("ann", 7), ("orders", "customers"))
         self.assertEqual(self.rights("ann", 8), ())
         self.assertEqual(self.put("ann"), Staff(()))

@@ -29,7 +29,9 @@ def test_every_read_but_list_items_follows_a_sale(market):
     exported = staff("list_items")
     sale = {"sale": "Black Friday", "percent": "80", "items": ["B"]}
     sale |= {"starts_at": now + 3, "ends_at": now + 7}
-    assert staff("put_sale", **sale) == sale | {"state": "scheduled"}
+    saved = staff("put_sale", **sale)
+    sale["version"] = saved["version"]  # It does not change with the state.
+    assert saved == sale | {"state": "scheduled"}
     for state, price, cheapest in [("running", 50, "B"), ("ended", 250, "A")]:
         market.run(4.5)
         assert staff("list_sales")["sales"] == [sale | {"state": state}]

@@ -10,7 +10,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount
-from cartnet.shop.discounts.results import Discount
+from cartnet.shop.discounts.results import ListedDiscount
 from tests.shop.log_fixture import inventory
 from tests.shop.market import Market
 from tests.shop.refusals import error_of
@@ -222,9 +222,10 @@ def test_list_of_codes_always_fits_in_a_response():
         True,
         False,
     ]
-    largest = Discount(
+    largest = ListedDiscount(
         "🎁" * 40, None, INTEGER_MAX, False, *[INTEGER_MAX] * 5, shipping_methods=("",)
     )
+    largest = msgspec.structs.replace(largest, version=2**48)
     size = rules.DISCOUNTS_MAX * (len(msgspec.json.encode(largest)) + 1)
     assert size + rules.DISCOUNT_RULES_BYTES_MAX < 2**20
 

@@ -7,7 +7,6 @@ from types import SimpleNamespace
 import pytest
 from twisted.internet.defer import Deferred, succeed
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.pages.calls import GET_PAGE, PAGE_CHARACTERS_MAX
 from cartnet.shop.pages.commands import PutPage, RemovePage
@@ -65,17 +64,6 @@ def test_change_of_an_outdated_page_is_refused(market):
         assert_refused(remove, outdated)
     remove(third)
     assert_refused(put, third)
-
-
-def test_version_is_ignored_until_the_upgrade_ends():
-    market = Market(version=versions.OLDEST_SERVED)
-    page = {"slug": "terms", "title": "T", "expected_version": 0}
-
-    for text in "ab":
-        market.ask("put_page", market.operator, text=text, **page)
-
-    assert market.ask("get_page", None, slug="terms")["text"] == "b"
-    market.stop()
 
 
 def test_visitors_share_one_rendering():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 from twisted.trial.unittest import SynchronousTestCase
@@ -267,7 +268,8 @@ class AccountTests(ApiTestCase):
             response = self.console.api(
                 "PUT", "/staff/Ann", {"rights": rights}, Authorization=bearer
             )
-            staff = [{"user": "ann", "rights": rights}] if rights else []
+            member = {"user": "ann", "rights": rights, "version": ANY}
+            staff = [member] if rights else []
             self.assertEqual(response.json, {"staff": staff})
 
 

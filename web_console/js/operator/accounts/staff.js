@@ -5,11 +5,11 @@ import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { normaliseText } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
+import { writeIf } from "../widgets/conditional_write.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
-import { rejectStaleEdit } from "../widgets/stale_edit.js";
 import {
   formatPermissions,
   PERMISSIONS,
@@ -49,7 +49,7 @@ export class Staff {
 
   async opened() {
     const showError = (/** @type {Error} */ error) =>
-      setChildren(this.staff, h("div", { class: "card-pad" }, errorNotice(error)));
+      setChildren(this.staff, h("div", { class: "card-pad" }, errorNotice(error, { read: true })));
     await attempt(async () => {
       const { staff, totp_required: required } = await api("GET", "/staff");
       this.#showStaff(staff);
@@ -59,15 +59,26 @@ export class Staff {
 
   async #saveRequirement() {
     const required = this.requirement.value;
-    const revert = (/** @type {Error} */ error) => {
+    const confirm = () =>
+      toast(required ? "Staff now need a second factor." : "A second factor is now optional.");
+    const check = async (/** @type {ApiError} */ error) => {
+      const stored = error.outcomeUnknown && (await attempt(() => api("GET", "/staff")));
+      if (stored && Boolean(stored.totp_required) === required) return confirm();
+      const doubt = stored === undefined ? " Reload the page to see whether this was saved." : "";
       this.requirement.showValue(!required);
-      this.requirement.showError(error.message);
+      this.requirement.showError(error.message + doubt);
     };
     await attempt(async () => {
       await api("PUT", "/totp-requirement", { body: { required } });
-      toast(required ? "Staff now need a second factor." : "A second factor is now optional.");
-    }, revert);
+      confirm();
+    }, check);
   }
+
+  /** Reload the list if a dialog's error means that it may be out of date. */
+  #reloadAfter = (/** @type {ApiError} */ { code, outcomeUnknown }) => {
+    if (code === "conflict" || outcomeUnknown) this.opened();
+    return false;
+  };
 
   #showStaff(/** @type {Api.StaffMember[]} */ staff) {
     if (!staff.length) {
@@ -88,7 +99,7 @@ export class Staff {
       table(
         "Staff",
         ["Username", "Permissions", "Second factor", ""],
-        staff.map(({ user, rights }) => [
+        staff.map(({ user, rights, version }) => [
           h("span", { class: "wrap-anywhere", dir: "auto" }, user),
           formatPermissions(rights),
           factors.get(user),
@@ -101,7 +112,7 @@ export class Staff {
                 type: "button",
                 class: "button small",
                 "aria-label": `Edit permissions of ${user}`,
-                onclick: () => this.#editPermissions(user, rights),
+                onclick: () => this.#editPermissions(user, rights, version),
               },
               "Edit …",
             ),
@@ -138,8 +149,12 @@ export class Staff {
   /**
    * Open the dialog that sets a user's permissions. If `user` is null, it also asks for the
    * username.
+   *
+   * @param {string | null} user
+   * @param {string[]} granted
+   * @param {number} [version] the version of the granted permissions
    */
-  #editPermissions(/** @type {string | null} */ user, /** @type {string[]} */ granted) {
+  #editPermissions(user, granted, version) {
     const boxes = permissionFields(Object.keys(PERMISSIONS), granted);
     const [orders, packing, payments] = boxes;
     // Payments are confirmed on the order page, so they need the orders permission too.
@@ -163,23 +178,14 @@ export class Staff {
         ...boxes,
       ].filter(Boolean),
       confirmLabel: user === null ? "Add" : "Save",
-      send: async ({ user: typed, ...ticked }, { key }) => {
+      send: ({ user: typed, ...ticked }, { key }) => {
         const rights = selectedPermissions(ticked);
         if (!rights.length) throw new ApiError("bad_request", "Select at least one permission.");
-        if (user !== null) {
-          const current = (await api("GET", "/staff")).staff.find((each) => each.user === user);
-          const versions = { opened: { rights: granted }, current, edited: { rights } };
-          rejectStaleEdit("This staff member's access", versions);
-        }
-        return api("PUT", `/staff/${encodeURIComponent(user ?? normaliseText(typed))}`, {
-          body: { rights, ...(user === null && { if_absent: true }) },
-          key,
-        });
+        const path = `/staff/${encodeURIComponent(user ?? normaliseText(typed))}`;
+        const condition = user === null ? { if_absent: true } : { expected_version: version };
+        return writeIf("PUT", path, condition, { body: { rights }, key });
       },
-      showRefusal: ({ code }) => {
-        if (code === "conflict") this.opened(); // The list is out of date.
-        return false;
-      },
+      showRefusal: this.#reloadAfter,
       done: ({ staff }) => {
         toast("Permissions saved.");
         this.#showStaff(staff);
@@ -196,6 +202,7 @@ export class Staff {
       danger: true,
       send: (_, { key }) =>
         api("PUT", `/staff/${encodeURIComponent(user)}`, { body: { rights: [] }, key }),
+      showRefusal: this.#reloadAfter,
       done: ({ staff }) => {
         toast(`${user} is no longer on the staff.`);
         this.#showStaff(staff);

@@ -4,10 +4,9 @@
 import { ITEM_ID_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { h, setText } from "../../lib/dom.js";
-import { listSales } from "../items/sale_api.js";
+import { writeIf } from "../widgets/conditional_write.js";
 import { fieldRow, percentField } from "../widgets/fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
-import { rejectStaleEdit } from "../widgets/stale_edit.js";
 import { formatList } from "../widgets/words.js";
 import { ExclusionFields } from "./exclusion_fields.js";
 import { historyWarning, settingWarning, sizeWarning } from "./prior_prices.js";
@@ -89,14 +88,9 @@ export function editSale(shop, sale, list, { done, reload }) {
       sizeWarning(list),
     ),
     confirmLabel: sale ? "Save" : "Create sale",
-    send: async (_, { key }) => {
-      // Somebody else may have taken the name since the list was loaded.
-      const body = { ...terms(), ...(!sale && { if_absent: true }) };
-      if (sale) {
-        const current = (await listSales()).sales.find((each) => each.sale === sale.sale);
-        rejectStaleEdit("This sale", { opened: sale, current, edited: body });
-      }
-      return api("PUT", path(sale?.sale ?? name.value), { body, key });
+    send: (_, { key }) => {
+      const condition = sale ? { expected_version: sale.version } : { if_absent: true };
+      return writeIf("PUT", path(sale?.sale ?? name.value), condition, { body: terms(), key });
     },
     showRefusal: ({ code }) => {
       if (code === "conflict") reload();

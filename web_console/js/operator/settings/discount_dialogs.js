@@ -6,6 +6,7 @@ import { h } from "../../lib/dom.js";
 import { decimals } from "../../lib/format.js";
 import { SelectionFields } from "../sales/selection_fields.js";
 import { ChipsField } from "../widgets/chips_field.js";
+import { writeIf } from "../widgets/conditional_write.js";
 import {
   fieldRow,
   integerField,
@@ -15,7 +16,6 @@ import {
   SelectField,
 } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
-import { rejectStaleEdit } from "../widgets/stale_edit.js";
 
 const USES_MAX = 1_000_000_000;
 const KINDS = [
@@ -101,21 +101,15 @@ export function editDiscount({ shop, account }, discount, existing, { done, relo
       ),
     ],
     confirmLabel: discount ? "Save" : "Create discount",
-    send: async (values, { key }) => {
+    send: (values, { key }) => {
       const rules = { ...selection.value, shipping_methods: values.shipping_methods ?? [] };
       const body = {
         ...Object.fromEntries(terms.map(({ name }) => [name, values[name]])),
         ...optionalArguments({ ...rules, once_per_customer: once.value }, discount),
         free_shipping: values.kind === "free_shipping",
-        // Somebody else may have created the code since the list was loaded.
-        ...(!discount && { if_absent: true }),
       };
-      if (discount) {
-        const { discounts } = await api("GET", "/discounts");
-        const current = discounts.find((each) => each.code === discount.code);
-        rejectStaleEdit("This code", { opened: discount, current, edited: body });
-      }
-      return api("PUT", path(values.code ?? discount.code), { body, key });
+      const condition = discount ? { expected_version: discount.version } : { if_absent: true };
+      return writeIf("PUT", path(values.code ?? discount.code), condition, { body, key });
     },
     showRefusal: (error) => {
       if (error.code === "conflict") reload();

@@ -7,6 +7,7 @@
 import { ApiError, api } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
 import { removeRedirect } from "../arranging/category_redirects.js";
+import { writeIf } from "../widgets/conditional_write.js";
 
 /**
  * @typedef {object} Change the user's edits of one page
@@ -109,10 +110,10 @@ async function write(edit) {
   const { name: title, url, editor } = edit;
   const { old, target, text } = await plan(edit);
   if (target?.title === title && target.text === text) return old;
-  const body = { title, text, expected_version: target ? target.version : 0 };
+  const condition = { expected_version: target ? target.version : 0 };
   editor.recordWrite(url, text); // The write may succeed even if its response gets lost.
   try {
-    await api("PUT", url, { body });
+    await writeIf("PUT", url, condition, { body: { title, text } });
   } catch (error) {
     const code = error instanceof ApiError ? error.code : null;
     if (code === "conflict") return write(edit);
@@ -127,7 +128,7 @@ async function remove(/** @type {string} */ url, /** @type {string | undefined} 
   const stored = await readPage(url);
   if (!stored) return;
   if (stored.text === text) {
-    await api("DELETE", url, { body: { expected_version: stored.version } });
+    await writeIf("DELETE", url, { expected_version: stored.version });
   } else {
     toast(`${url} was kept, because someone else has just changed it.`, null, { persistent: true });
   }
