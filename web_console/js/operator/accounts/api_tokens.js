@@ -12,7 +12,7 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger, plural } from "../../lib/format.js";
 import { parseInteger } from "../../lib/input.js";
 import { toast } from "../../lib/toast.js";
-import { showErrorIn } from "../widgets/error_notice.js";
+import { showErrorIn, showReadErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt, attemptAsBusy } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
@@ -22,6 +22,7 @@ import {
   permissionFields,
   selectedPermissions,
 } from "./permissions.js";
+import { revokeToken } from "./token_api.js";
 import { TOKENS_LOADED } from "./token_notice.js";
 
 const REFRESH_MS = 10_000;
@@ -102,7 +103,7 @@ export class ApiTokens {
       this.#show("tokens", tokens);
       dispatchEvent(new CustomEvent(TOKENS_LOADED, { detail: tokens }));
       this.#showReceivers(receivers);
-    }, showErrorIn(this.problem));
+    }, showReadErrorIn(this.problem));
   }
 
   /** Redraw a table only if its data has changed, so that it keeps the focus. */
@@ -224,7 +225,7 @@ export class ApiTokens {
         "Any app that uses this token will lose access, and its webhooks will be removed.",
       confirmLabel: "Revoke",
       danger: true,
-      send: (_, { key }) => api("DELETE", `/tokens/${encodeURIComponent(name)}`, { key }),
+      send: () => revokeToken(name),
       done: () => {
         toast(`Token ${name} revoked.`);
         this.create.focus();

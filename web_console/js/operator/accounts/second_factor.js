@@ -26,7 +26,8 @@ export function secondFactorCard() {
       const advice = "With a code from your phone, a stolen password is not enough to log in.";
       setText(state, enabled ? `On. ${description}` : `Off. ${advice}`);
       setText(button, enabled ? "Turn off …" : "Set up …");
-      button.onclick = () => (enabled ? turnOff(description, refresh) : setUpSecondFactor(refresh));
+      button.onclick = () =>
+        enabled ? turnOff(description, refresh) : setUpSecondFactor(refresh, refresh);
       button.hidden = false;
     }, showError);
   };
@@ -55,8 +56,19 @@ function passwordField() {
   });
 }
 
-/** Lead the user through the set-up. `done()` is called once they have their recovery codes. */
-export function setUpSecondFactor(done) {
+/** Return a dialog's `showRefusal` that calls `refresh` if the write may have succeeded anyway. */
+function refreshInDoubt(refresh) {
+  return ({ outcomeUnknown }) => {
+    if (outcomeUnknown) refresh();
+    return false;
+  };
+}
+
+/**
+ * Lead the user through the set-up. `done()` is called once they have their recovery codes, and
+ * `refresh()` if it is unknown whether the second factor is on.
+ */
+export function setUpSecondFactor(done, refresh = () => {}) {
   const password = passwordField();
   openFormDialog({
     title: "Set up a second factor",
@@ -74,11 +86,11 @@ export function setUpSecondFactor(done) {
     ],
     confirmLabel: "Continue",
     send: () => api("POST", "/account/totp", { body: { password: password.input.value } }),
-    done: (response) => confirmSecret(response, done),
+    done: (response) => confirmSecret(response, done, refresh),
   });
 }
 
-function confirmSecret({ secret, qr_code: rows }, done) {
+function confirmSecret({ secret, qr_code: rows }, done, refresh) {
   const code = codeField({ hint: "The six digits that the app shows.", inputmode: "numeric" });
   openFormDialog({
     title: "Scan this with your authenticator app",
@@ -96,6 +108,7 @@ function confirmSecret({ secret, qr_code: rows }, done) {
     ],
     confirmLabel: "Turn on",
     send: (body, { key }) => api("POST", "/account/totp/confirm", { body, key }),
+    showRefusal: refreshInDoubt(refresh),
     done: (response) => showRecoveryCodes(response.recovery_codes, done),
   });
 }
@@ -144,7 +157,7 @@ export function turnOffButton() {
   return button;
 }
 
-function turnOff(description, done) {
+function turnOff(description, refresh) {
   const password = passwordField();
   openFormDialog({
     title: "Your second factor is on",
@@ -154,9 +167,10 @@ function turnOff(description, done) {
     danger: true,
     send: ({ code }, { key }) =>
       api("POST", "/account/totp/disable", { body: { password: password.input.value, code }, key }),
+    showRefusal: refreshInDoubt(refresh),
     done: () => {
       toast("Your second factor is off.");
-      done();
+      refresh();
     },
   });
 }

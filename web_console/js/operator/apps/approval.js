@@ -16,6 +16,8 @@ export class AppApproval {
   element = h("div", { class: "card card-pad stack wrap-anywhere" });
   #problem = h("div", { role: "alert" });
   #isBusy = false;
+  /** The name of the key that an attempt without a response may have created. */
+  #unconfirmedName = "";
 
   draw() {}
 
@@ -71,8 +73,12 @@ export class AppApproval {
     this.#isBusy = true;
     button.setAttribute("aria-busy", "true");
     try {
+      await this.#refuseSecondKey();
       const body = { ...fields, ...(await nameApp(title)) };
-      await api("POST", "/apps/approve", { body, timeout: TIMEOUT_MS });
+      await api("POST", "/apps/approve", { body, timeout: TIMEOUT_MS }).catch((error) => {
+        if (error.outcomeUnknown) this.#unconfirmedName = body.name;
+        throw error;
+      });
       return true;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -81,6 +87,14 @@ export class AppApproval {
       button.removeAttribute("aria-busy");
       return false;
     }
+  }
+
+  /** Throw if an earlier attempt has created a key. Only the app knows whether it arrived. */
+  async #refuseSecondKey() {
+    const name = this.#unconfirmedName;
+    if (!name || !(await api("GET", "/apps")).apps.some((app) => app.name === name)) return;
+    const advice = "If the app does not work, disconnect it under Apps, and start again.";
+    throw new ApiError("conflict", `You have already created the key ${name}. ${advice}`);
   }
 }
 

@@ -5,8 +5,9 @@ import { api } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h, setChildren } from "../../lib/dom.js";
+import { revokeToken } from "../accounts/token_api.js";
 import { openReviewWarning } from "../orders/restore_review.js";
-import { showErrorIn } from "../widgets/error_notice.js";
+import { showReadErrorIn } from "../widgets/error_notice.js";
 import { SelectField } from "../widgets/fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { Poller } from "../widgets/poller.js";
@@ -57,7 +58,7 @@ export class Apps {
     this.poller = new Poller(
       () => shop.ready.then(() => api("GET", "/apps")),
       this.#show.bind(this),
-      showErrorIn(this.problem),
+      showReadErrorIn(this.problem),
     );
   }
 
@@ -114,6 +115,7 @@ export class Apps {
 
   #connect() {
     let names = { name: "" };
+    let namedKey = ""; // A retry keeps its name, although its first attempt may have taken it.
     openFormDialog({
       title: "Connect an app",
       notice: openReviewWarning(),
@@ -124,8 +126,8 @@ export class Apps {
         holdsField(),
       ],
       confirmLabel: "Create key",
-      send: async ({ title, scope, payments, holds }, { key, isRetry }) => {
-        if (!isRetry || !names.name) names = await nameApp(title);
+      send: async ({ title, scope, payments, holds }, { key }) => {
+        if (key !== namedKey) [names, namedKey] = [await nameApp(title), key];
         return api("POST", "/apps", {
           body: { ...names, scope, payments, ...(holds && { holds }) },
           key,
@@ -183,7 +185,7 @@ export class Apps {
         "Orders that it holds stay on hold until you release them.",
       confirmLabel: "Disconnect",
       danger: true,
-      send: (_, { key }) => api("DELETE", `/tokens/${encodeURIComponent(name)}`, { key }),
+      send: () => revokeToken(name),
       done: () => {
         this.connect.focus();
         this.poller.start();

@@ -145,24 +145,36 @@ export class Redirects {
       confirmLabel: "Remove",
       danger: true,
       send: (_, { key }) => api("POST", "/redirects/remove", { body: { source }, key }),
+      showRefusal: this.#reload,
       done: () => this.#removed("Redirect removed."),
     });
   }
 
   #removeAll() {
+    const confirmed = this.#total;
     openFormDialog({
-      title: `Remove ${plural(this.#total, "redirect")}?`,
+      title: `Remove ${plural(confirmed, "redirect")}?`,
       description: "Download them first if you may need them again.",
       confirmLabel: "Remove all",
       danger: true,
       send: async () => {
-        let total;
-        do ({ total } = await api("POST", "/redirects/clear", { body: {} }));
-        while (total > 0);
+        let { total } = await api("GET", "/redirects");
+        if (total > confirmed) {
+          const advice = "Cancel, and check the list.";
+          throw new ApiError("conflict", `More redirects have been added meanwhile. ${advice}`);
+        }
+        while (total > 0) ({ total } = await api("POST", "/redirects/clear", { body: {} }));
       },
+      showRefusal: this.#reload,
       done: () => this.#removed("All redirects removed."),
     });
   }
+
+  /** After a failed removal the list may be out of date. The dialog shows the error itself. */
+  #reload = () => {
+    this.#load();
+    return false;
+  };
 
   async #removed(message) {
     toast(message);
