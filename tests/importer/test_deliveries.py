@@ -265,7 +265,7 @@ def test_the_correction_of_a_forgotten_delivery_spares_a_later_one(
     first = shop.find_delivery(corrected)
     monkeypatch.setattr(deliveries, "DELIVERY_KEPT_SECONDS", 4)
     (error,) = shop.try_import(corrected, same_delivery=first).errors
-    assert "within the last day" in error.reason
+    assert "not among the last day's deliveries" in error.reason
     assert shop.stocks == {"tea": 5 + 12 + 20, "mug": 5}
 
 

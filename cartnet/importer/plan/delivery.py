@@ -68,9 +68,9 @@ _NOT_TAKEN_BACK: Final = Note(
 )
 
 _FORGOTTEN: Final = (
-    "the delivery that this file corrects added to none of its items within the last"
-    " day, and an older one cannot be corrected: change the stock on the products'"
-    " pages"
+    "the delivery to correct is not among the last day's deliveries of these items:"
+    " check its id, or change the stock on the products' pages, because an older one"
+    " cannot be corrected"
 )
 _IN_OTHER_DELIVERY: Final = (
     "this item has had a delivery within the last day, but not the one that this file"

@@ -54,7 +54,7 @@ def test_a_corrected_delivery_adds_only_the_difference(browsers, shop):
     expect(page.get_by_text("The first product is Kenya.")).to_be_visible()
     expect(page.get_by_label("Remove products")).to_have_count(0)
     import_one_item(page)
-    expect(page.get_by_text("2 units added to the stock")).to_be_visible()
+    expect(page.get_by_text("2 units more in stock")).to_be_visible()
     assert shop.stock(item) == 27
 
 

@@ -27,8 +27,7 @@ export function importResult(report, sheets, onMore, onAnother) {
     `${formatInteger(added)} new`,
     `${formatInteger(changed)} changed`,
     removed && `${formatInteger(removed)} removed`,
-    units > 0 && `${plural(units, "unit")} added to the stock`,
-    units < 0 && `${plural(-units, "unit")} taken out of stock`,
+    units && `${plural(Math.abs(units), "unit")} ${units > 0 ? "more" : "fewer"} in stock`,
   ];
   return [
     h(

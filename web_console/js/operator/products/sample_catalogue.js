@@ -57,7 +57,7 @@ export class SampleCatalogue {
     const [title, text, label] = this.#count
       ? [
           "The sample catalogue is loaded",
-          "Customers can order its products. Remove it before you open your shop.",
+          "Customers can see its products. Remove it before you open your shop.",
           "Remove samples …",
         ]
       : [

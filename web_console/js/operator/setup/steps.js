@@ -144,7 +144,7 @@ function productSteps({ hasOwnProducts, hasSamples, demoItemsOnSale }) {
     {
       href: "#items",
       title: "Remove the sample catalogue",
-      text: hasSamples && "Customers can order its products.",
+      text: hasSamples && "Customers can see its products.",
     },
   ];
 }
