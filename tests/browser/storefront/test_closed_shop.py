@@ -203,6 +203,37 @@ def test_a_trial_link_that_is_replaced_during_the_checkout(browsers, shop):
     expect(page.get_by_text("You can order as soon as it opens.")).to_be_visible()
 
 
+@pytest.mark.parametrize("slow", ["**/api/v1/session*", "**/bundle_lazy.js"])
+def test_a_reload_during_a_trial_checkout_does_not_blame_the_link(browsers, shop, slow):
+    """The link's check may come before the checkout has resumed, or after its end."""
+    browsers.allow_error("ERR_FAILED")
+    page = open_trial_link(browsers, shop)
+    page.goto("/items/LAMP")
+    fill_address(open_guest_checkout(page, {"LAMP": 1}), BERLIN)
+
+    def lose_response(route):
+        route.fetch()
+        route.abort()
+
+    page.route("**/api/v1/checkout", lose_response)
+    with page.expect_event("requestfailed", lambda each: "/checkout" in each.url):
+        page.locator("#confirm").click()
+    page.goto("about:blank")
+    page.unroute("**/api/v1/checkout")
+    held = []
+    page.route(slow, lambda route: held.append(route))
+    with page.expect_response(re.compile("/(trial-link/check|v1/checkout)$")) as first:
+        page.goto("/", wait_until="commit")
+    first.value.finished()
+    page.evaluate("new Promise(requestAnimationFrame)")
+    assert held
+    page.unroute(slow)  # This releases the requests.
+
+    expect(page.locator(".toast", has_text="Your order is reserved")).to_be_visible()
+    expect(page.locator("#cartnet-announcement")).to_contain_text(CLOSED)
+    assert page.get_by_text("This trial link is not valid.").count() == 0
+
+
 def test_a_trial_link_works_where_it_cannot_be_checked(browsers, shop):
     """A server of the previous release does not know the route."""
     browsers.allow_error("404")

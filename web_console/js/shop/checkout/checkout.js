@@ -158,6 +158,7 @@ export class Checkout extends Store {
       this.#scheduleRetry("unknown");
       return;
     }
+    if (this.record.choices?.trial) writeStored("trial", undefined); // The link is used up.
     this.#clearRecord();
     this.order = order;
     // A retry may get an old response, a hidden tab shows the order later, and an invoice follows

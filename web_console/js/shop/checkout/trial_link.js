@@ -5,7 +5,7 @@
 import { TRIAL_SECONDS } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { gettext } from "../../lib/i18n.js";
-import { readStored, writeStored } from "../../lib/storage.js";
+import { readStored, storedNames, writeStored } from "../../lib/storage.js";
 import { toast } from "../../lib/toast.js";
 
 /**
@@ -15,8 +15,8 @@ import { toast } from "../../lib/toast.js";
  */
 
 /**
- * Return a function that checks the stored link. A checkout that uses the link up, or is refused
- * despite it, removes it too.
+ * Return a function that checks the stored link. A checkout that is refused despite the link
+ * removes it too.
  *
  * @param {object} shop
  * @param {import("../settings.js").ShopSettings} shop.settings
@@ -36,22 +36,33 @@ export function trialLinkChecker({ settings, checkout }) {
 
   checkout.subscribe(() => {
     const { state, error } = checkout;
-    if (!settings.trial) return;
-    if (state === "placed") store();
-    else if (state === "refused" && error?.details.reason === "shop_closed") refuse();
+    const isClosed = state === "refused" && error?.details.reason === "shop_closed";
+    if (isClosed && settings.trial) refuse();
+    else if (readStored("trial") === null) settings.changed(); // The checkout has used the link.
   });
 
   return async () => {
     /** @type {Link | null} */
     const link = readStored("trial");
-    if (link === null) return;
+    if (link === null) return settings.changed(); // It was used while this script was loading.
     const until = await validUntil(link);
     // This browser's own checkout may have used the link, or another link may have been opened.
-    if (checkout.inProgress || readStored("trial")?.secret !== link.secret) return;
+    if (isInCheckout(link) || readStored("trial")?.secret !== link.secret) return;
     if (until > Date.now()) store({ ...link, until });
     else if (link.until === undefined || settings.trial) refuse();
     else store(); // The pages no longer promise an order.
   };
+}
+
+/**
+ * Return whether a checkout with this link is under way. It may be another tab's, or one that this
+ * tab has yet to resume after a reload.
+ *
+ * @param {Link} link
+ */
+function isInCheckout({ secret }) {
+  const records = storedNames().filter((name) => name.startsWith("checkout."));
+  return records.some((name) => readStored(name)?.choices?.trial === secret);
 }
 
 /**
