@@ -274,9 +274,12 @@ def days_of(option: Json) -> tuple[int, int] | None:
 
 
 def digest_delivery(
-    method: Json | None, days: tuple[int, int] | None, dates: Mapping[str, str | None]
+    method: Json | None,
+    days: tuple[int, int] | None,
+    payment: Json | None,
+    dates: Mapping[str, str | None],
 ) -> str:
-    """Return a quote's ``delivery_digest``.
+    """Return the part of a quote's ``delivery_digest`` for one way to pay.
 
     :param dates: the pre-order date of each line, if it has one, by item.
     """
@@ -286,9 +289,14 @@ def digest_delivery(
         method.get("instructions"),
         *(days or (None, None)),
     ]
+    paid = payment and [
+        payment.get("name"),
+        payment.get("days"),
+        payment.get("instructions") if payment["id"] == "on_delivery" else None,
+    ]
     awaited = sorted((item, date) for item, date in dates.items() if date)
-    text = json.dumps([shown, awaited], ensure_ascii=False, separators=(",", ":"))
-    return sha256(text.encode()).hexdigest()[:16]
+    text = json.dumps([shown, paid, awaited], ensure_ascii=False, separators=(",", ":"))
+    return sha256(text.encode()).hexdigest()[:10]
 
 
 def _delivery_days(

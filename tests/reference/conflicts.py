@@ -87,8 +87,8 @@ CAUSES: Final = (
     Cause(
         "checkout",
         "shop.pricing.declines:_ERRORS",
-        "The delivery details differ from `expected_delivery`. Show a new quote, and"
-        " try again with a new key",
+        "The delivery or payment details differ from `expected_delivery`. Show a new"
+        " quote, and try again with a new key",
         "delivery_changed",
     ),
     Cause(

@@ -45,7 +45,7 @@ from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.shop.pricing import order_prices
 from cartnet.shop.pricing.declines import Declined
-from cartnet.shop.pricing.delivery_digest import digest_delivery
+from cartnet.shop.pricing.delivery_digest import matches_digest
 from cartnet.shop.pricing.quote import NO_CHOICE
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.tax_table import lookup as tax_table
@@ -344,7 +344,7 @@ def _evaluate(
     if command.expected_total is not None and command.expected_total != total:
         return PriceChanged(total, lines)
     expected = command.expected_delivery
-    if expected and expected != digest_delivery(breakdown.shipping_method, found):
+    if expected and not matches_digest(expected, breakdown, found):
         return Declined("delivery_changed")
     # This comes last, so that nobody can test an address without placing an order.
     use = command.code_use if breakdown.discount_code and choice.applied_code else None

@@ -152,8 +152,9 @@ _ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
     "delivery_changed": (
         "conflict",
         None,
-        "The delivery details have changed since the quote, and nothing was ordered."
-        " Show the customer a new quote, and check out with a new idempotency key.",
+        "The delivery or payment details have changed since the quote, and nothing was"
+        " ordered. Show the customer a new quote, and check out with a new idempotency"
+        " key.",
     ),
     **{name: ("bad_request", "text", text) for name, text in PROBLEM_MESSAGES.items()},
 }

@@ -21,7 +21,7 @@ from cartnet.shop.discounts.selection import EVERYTHING
 from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing import pickup_rates, vat_area
 from cartnet.shop.pricing.declines import Declined
-from cartnet.shop.pricing.delivery_digest import digest_delivery
+from cartnet.shop.pricing.delivery_digest import digest_quote
 from cartnet.shop.pricing.quote import Prices, quote
 from cartnet.shop.pricing.results import Breakdown, Quote, QuotedLine
 from cartnet.shop.pricing.tax import (
@@ -244,6 +244,7 @@ def quote_cart(
         plain = _price(tables, now, lines, settings, no_code, place, vat_place)
         if isinstance(plain, Prices) and (plain.shipping.cost or 0) < shipping.cost:
             total_without_code = plain.total
+    payment_methods = tuple(_payment_methods_for(prices, settings))
     return Quote(
         version=cart_version,
         lines=tuple(quoted),
@@ -258,7 +259,7 @@ def quote_cart(
         prices_include_tax=settings.prices_include_tax,
         taxes=prices.taxes,
         total=prices.total,
-        payment_methods=tuple(_payment_methods_for(prices, settings)),
+        payment_methods=payment_methods,
         needs=_needed_field(tables, settings, prices, postcode, vat_place),
         tax_place=prices.rates.tax_place,
         reduced_items=(
@@ -267,7 +268,9 @@ def quote_cart(
             else ()
         ),
         total_without_code=total_without_code,
-        delivery_digest=None if is_staff else digest_delivery(shipping.chosen, lines),
+        delivery_digest=None
+        if is_staff
+        else digest_quote(shipping.chosen, payment_methods, lines),
     )
 
 

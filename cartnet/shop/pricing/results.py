@@ -270,9 +270,10 @@ class Quote(msgspec.Struct, frozen=True, omit_defaults=True):
         are already reduced.
     :ivar total_without_code: The total without the discount code, if the code takes the
         cart below the minimum for free shipping. It may be less than ``total``.
-    :ivar delivery_digest: Stands for the lines' pre-order dates, and for the chosen
-        shipping option's name, instructions and delivery time. Send it to ``checkout``
-        as ``expected_delivery``. Quotes for staff have none.
+    :ivar delivery_digest: Stands for the lines' pre-order dates, the chosen shipping
+        option's name, instructions and delivery time, and each payment method's name,
+        days to pay and instructions for paying on delivery. Send it to ``checkout`` as
+        ``expected_delivery``. Quotes for staff have none.
     """
 
     version: int

@@ -82,7 +82,11 @@ class CheckoutForm:
         options = {each["id"]: each for each in quote["shipping_options"]}
         method = options.get(quote["shipping_method"])
         dates = {line["item"]: line.get("preorder_date") for line in quote["lines"]}
-        digest = digest_delivery(method, days_of(method or {}), dates)
+        parts = (
+            digest_delivery(method, days_of(method or {}), payment, dates)
+            for payment in quote["payment_methods"] or [None]
+        )
+        digest = ".".join(dict.fromkeys(parts))
         self._client.tally.require(
             "C1 a quote's digest stands for its delivery details",
             quote["delivery_digest"] == digest,

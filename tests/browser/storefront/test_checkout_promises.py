@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import expect_to_fit, open_browsers, violations
 from tests.browser.shops import (
+    BANK_ACCOUNT,
     BERLIN,
     apply_code,
     change_settings,
@@ -64,7 +65,7 @@ def order_during(page, change):
 
 def accept_and_order(page, shop):
     expect(page.locator("#confirm")).to_be_disabled()
-    page.get_by_role("button", name="Accept new delivery details").click()
+    page.get_by_role("button", name="Accept new details").click()
     page.locator("#confirm").click()
     return shown_order(page, shop)
 
@@ -98,6 +99,18 @@ def test_a_new_preorder_date_is_asked_about(browsers, shop):
     expect(page.locator("#changed")).to_contain_text("Vase")
     expect(page.locator("#changed strong")).to_contain_text("2099")
     assert accept_and_order(page, shop)["lines"][0]["preorder_date"] == date
+
+
+def test_a_new_payment_period_is_asked_about(browsers, shop):
+    browsers.allow_error("409")
+    page = open_checkout(browsers)
+
+    transfer = {"id": "bank_transfer", "days": 3, "instructions": BANK_ACCOUNT}
+    order_during(page, lambda: change_settings(shop, {"payment_methods": [transfer]}))
+
+    expect(page.locator("#changed s")).to_contain_text("Pay within 14 days.")
+    expect(page.locator("#changed strong")).to_contain_text("Pay within 3 days.")
+    assert accept_and_order(page, shop)["payment_method"]["days"] == 3
 
 
 def test_applying_a_code_does_not_accept_a_new_time(browsers, shop):

@@ -61,6 +61,22 @@ class Promises:
         shop.staff("change_item", item="book", preorder_date="2099-03-05")
         assert check_out(shop, seen)["total"] == 2480
 
+    def test_only_the_chosen_payment_method_must_keep_its_terms(self, shop):
+        def offer_payment(days=14, account="IBAN", note="Cash or card"):
+            transfer = {"id": "bank_transfer", "days": days, "instructions": account}
+            cash = {"id": "on_delivery", "instructions": note}
+            shop.change_settings(payment_methods=[transfer, cash])
+
+        for change, refused, accepted in (
+            ({"days": 3}, "bank_transfer", "on_delivery"),
+            ({"note": "Cash", "account": "Other"}, "on_delivery", "bank_transfer"),
+        ):
+            offer_payment()
+            seen = quote(shop)["delivery_digest"]
+            offer_payment(**change)
+            assert refusal(shop, seen, payment_method=refused) == CHANGED
+            assert check_out(shop, seen, payment_method=accepted)["lines"]
+
     def test_a_retry_gets_the_first_outcome(self, shop):
         offer(shop)
         seen = quote(shop)["delivery_digest"]

@@ -644,7 +644,8 @@ class InventoryModel(LogModel):
         elif (
             expected_delivery
             and isinstance(expected, Amounts)
-            and expected_delivery != self._digest_delivery(expected, items)
+            and self._digest_delivery(expected, items, choice)
+            not in expected_delivery.split(".")
         ):
             expected = {"delivery_changed"}
         elif code.get("once_per_customer") and isinstance(expected, Amounts):
@@ -656,11 +657,17 @@ class InventoryModel(LogModel):
             PricedCheckout(decision, expected, items, choice, code, tax_batch)
         )
 
-    def _digest_delivery(self, amounts: Amounts, items: list[Json]) -> str:
+    def _digest_delivery(
+        self, amounts: Amounts, items: list[Json], choice: Json
+    ) -> str:
         methods = {e["id"]: e for e in self.settings.get("shipping_methods", ())}
         dates = {item["id"]: item.get("preorder_date") for item in items}
         method = methods.get(amounts.shipping_method)
-        return price_model.digest_delivery(method, amounts.days, dates)
+        offered = {e["id"]: e for e in self.settings.get("payment_methods", ())}
+        default = "outside" if "outside" in offered else next(iter(offered), None)
+        wanted = choice.get("payment_method") or default
+        payment = offered.get(wanted) if amounts.total else None
+        return price_model.digest_delivery(method, amounts.days, payment, dates)
 
     def _accept_amounts(
         self, decision: dict[str, Any], lines: list[tuple[str, int, int]], choice: Json

@@ -1,8 +1,9 @@
 // @ts-check
-// The delivery details that the customer has seen: the shipping methods and the pre-order dates.
+// The details that the customer has seen: shipping and payment methods, and pre-order dates.
 
 import { deliveryTimeAfter } from "../items/order_delivery_time.js";
 import { expectedText } from "../items/preorders.js";
+import { describePayment } from "./payment_methods.js";
 
 /**
  * A detail that has changed. A text is empty if there was or is nothing to say.
@@ -16,6 +17,8 @@ export class AgreedDelivery {
   #methods = new Map();
   /** @type {Map<string, string | null | undefined>} */
   #dates = new Map();
+  /** @type {Map<string, { name: string, details: string }>} */
+  #payments = new Map();
   /** @type {string | undefined} The id of the agreed method. */
   #method = undefined;
 
@@ -25,13 +28,20 @@ export class AgreedDelivery {
   }
 
   /**
-   * Return the changes to the chosen method and to the lines' dates. A method that is not chosen
+   * Return the changes to the chosen methods and to the lines' dates. A method that is not chosen
    * may change freely, because the customer reads its details before choosing it.
    *
-   * @param {Api.Quote & { awaitsTransfer: boolean }} offer
+   * @param {Api.Quote & { awaitsTransfer: boolean, paymentMethod?: string }} offer
    * @returns {DeliveryChange[]}
    */
-  review({ lines, shipping_options, shipping_method, awaitsTransfer }) {
+  review({
+    lines,
+    shipping_options,
+    shipping_method,
+    payment_methods,
+    paymentMethod,
+    awaitsTransfer,
+  }) {
     const chosen = shipping_options.find(({ id }) => id === shipping_method);
     this.#method ??= chosen?.id;
     for (const option of shipping_options) {
@@ -58,6 +68,12 @@ export class AgreedDelivery {
       );
       details.push({ name: agreed.name, before: agreed.name, now: chosen.name });
       details.push({ name: chosen.name, before, now });
+    }
+    for (const now of payment_methods.map(describePayment)) {
+      const before = (now.id === paymentMethod && this.#payments.get(now.id)) || now;
+      this.#payments.set(now.id, before);
+      details.push({ name: before.name, before: before.name, now: now.name });
+      details.push({ name: now.name, before: before.details, now: now.details });
     }
     return details
       .filter(({ before, now }) => before !== now)

@@ -92,14 +92,14 @@ function deliveryChange({ name, before, now }) {
 }
 
 function buttonText(differences, before, after) {
-  if (differences.length === 0) return gettext("Accept new delivery details");
+  if (differences.length === 0) return gettext("Accept new details");
   return before === after
     ? gettext("Accept updated cart")
     : gettext("Accept new total of %(after)s");
 }
 
 function title(differences) {
-  if (differences.length === 0) return gettext("The delivery details have changed");
+  if (differences.length === 0) return gettext("The delivery or payment details have changed");
   // The discount, the shipping and the tax have no item.
   if (differences.every(({ item }) => !item)) return gettext("The total has changed");
   const onlyPrices = differences.every(

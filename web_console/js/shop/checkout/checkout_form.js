@@ -92,8 +92,8 @@ export function checkoutForm({ cart, inventory, session, settings }, quotes, onc
     earlierAddresses: earlier,
     draw,
     drawMethods: () => delivery.drawMethods(quotes, payment.value === "bank_transfer"),
-    get isByTransfer() {
-      return payment.value === "bank_transfer";
+    get paymentMethod() {
+      return payment.value;
     },
     get isEmpty() {
       return sections.every((section) => section.hidden);

@@ -175,7 +175,7 @@ export function refusalText(error) {
     return gettext("A price changed while you were ordering. Check the total, then try again.");
   if (error.details.reason === "delivery_changed")
     return gettext(
-      "The delivery details changed while you were ordering. Check them, then try again.",
+      "The delivery or payment details changed while you were ordering. Check them, then try again.",
     );
   if (fieldOf(error) === null) return errorText(error);
   return declineText(error) ?? gettext("Check your details, then place the order again.");

@@ -8,6 +8,11 @@ import { declineText } from "../error_texts.js";
 import { choiceList } from "./choice_list.js";
 import { formSection } from "./form_section.js";
 
+/** Return the `id`, `name` and `details` with which the checkout offers a method. */
+export function describePayment(method) {
+  return { id: method.id, name: paymentMethodName(method), details: explanation(method) };
+}
+
 /** Return the text that tells a customer what follows the order. */
 function explanation(method) {
   const { id, days, instructions } = method;
@@ -66,14 +71,7 @@ export function paymentSection(draft, settings) {
               "The shop cannot take a payment for this order at the moment. Try again later.",
             ),
       );
-      list.show(
-        offered.map((each) => ({
-          id: each.id,
-          name: paymentMethodName(each),
-          details: explanation(each),
-        })),
-        chosen(),
-      );
+      list.show(offered.map(describePayment), chosen());
     },
     /** The `payment_method` argument for the checkout, or undefined if it needs none. */
     get value() {

@@ -95,7 +95,8 @@ export function checkoutView(shop) {
     form.drawMethods();
     offer = quotes.isCurrent ? offerFromQuote(cart, quotes.quote) : offerFromCart(cart);
     offer.awaitsShipping = offer.requires_shipping && settings.shipping_methods.length > 0;
-    offer.awaitsTransfer = form.isByTransfer;
+    offer.paymentMethod = form.paymentMethod;
+    offer.awaitsTransfer = form.paymentMethod === "bank_transfer";
     if (!agreement.open) agreement.begin(cart.displayLines());
     const { isCurrent } = quotes;
     const differences = isCurrent ? agreement.review(offer) : [];
