@@ -52,7 +52,9 @@ def watch_token(tables: Tables, index: int, now: int, name: str) -> Iterator[Non
     old = find()
     yield
     if old != (new := find()):
-        owner_notices.queue(tables, now, "token", str(index), _details(name, old, new))
+        title = next((row.title for row in (old, new) if row), None)
+        details = _details(title or name, old, new)
+        owner_notices.queue(tables, now, "token", str(index), details)
         if old and not new:
             revocations.record(tables, "token", old.session, old.created_at, now)
 

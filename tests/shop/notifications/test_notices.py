@@ -189,6 +189,13 @@ def test_tokens_and_passwords(shop):
     assert passwords.index("was changed") < passwords.index("was reset")
 
 
+def test_an_app_is_called_by_its_title(shop):
+    app = {"name": "app", "title": "Бухгалтерия", "scope": "read"}
+    shop.ask("create_app_key", shop.operator, **app)
+    shop.ask("remove_token", shop.operator, name="app")
+    assert "".join(shop.mails()).count("Бухгалтерия") == 2
+
+
 def test_a_burst_is_combined_and_nothing_is_dropped(shop):
     shop.job.on_step_down()
     for number in range(60):

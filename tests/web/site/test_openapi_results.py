@@ -77,9 +77,10 @@ def manage_staff(call: Client, shop: Bookshop) -> None:
     call("create_token", name="parcels", rights=["orders"])
     call("list_tokens")
     call("remove_token", name="parcels")
-    call("create_app_key", name="erp", scope="read")
+    call("create_app_key", name="erp", scope="read", title="Склад")
     call("change_app", name="erp", holds=True)
     call("list_apps")
+    call("list_app_titles")
 
 
 def configure_shop(call: Client, shop: Bookshop) -> None:

@@ -97,6 +97,18 @@ LIST_APPS: Final = Call(
     group="session",
 )
 
+LIST_APP_TITLES: Final = Call(
+    "list_app_titles",
+    NoArguments,
+    "staff",
+    "List the titles of the apps, to show them in an order's history",
+    machine.AppTitles,
+    http="GET /app-titles",
+    right="orders",
+    group="inventory",
+    query=lambda tables, _: machine.list_titles(tables),
+)
+
 FIND_APP_KEYS: Final = Call(
     "find_app_keys",
     FindAppKeysArgs,
@@ -117,4 +129,11 @@ RECORD_APP_USE: Final = Call(
     ),
 )
 
-CALLS: Final = (CREATE_APP_KEY, CHANGE_APP, LIST_APPS, FIND_APP_KEYS, RECORD_APP_USE)
+CALLS: Final = (
+    CREATE_APP_KEY,
+    CHANGE_APP,
+    LIST_APPS,
+    LIST_APP_TITLES,
+    FIND_APP_KEYS,
+    RECORD_APP_USE,
+)

@@ -82,6 +82,23 @@ class Apps(msgspec.Struct, frozen=True):
     apps: tuple[App, ...]
 
 
+class AppTitle(msgspec.Struct, frozen=True):
+    """The title of the app that orders record as ``name``.
+
+    :ivar since: When it was connected. An earlier app may have had the same name.
+    """
+
+    name: str
+    title: str
+    since: int
+
+
+class AppTitles(msgspec.Struct, frozen=True):
+    """The connected apps that have a title."""
+
+    titles: tuple[AppTitle, ...]
+
+
 class StoredKey(msgspec.Struct, frozen=True):
     """An app, and the values that verify its secret. ``token`` is a SHA-256 hash."""
 
@@ -136,6 +153,15 @@ def latest_ignored(entries: Iterable[AppRefusal]) -> tuple[AppRefusal, ...]:
 def list_apps(tables: Tables) -> Apps:
     rows = tables.select(ApiTokenRow, "app_key IS NOT NULL ORDER BY name")
     return Apps(tuple(map(_describe, rows)))
+
+
+def list_titles(tables: Tables) -> AppTitles:
+    titles = (
+        AppTitle(app.name, app.title, group.to_wall_time(tables, app.created_at))
+        for app in list_apps(tables).apps
+        if app.title
+    )
+    return AppTitles(tuple(titles))
 
 
 def find_keys(tables: Tables, app_key: str) -> list[StoredKey]:

@@ -21,6 +21,7 @@ import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { orderWithdrawals } from "../withdrawals/withdrawals.js";
 import { resolveAlias } from "./aliases.js";
+import { appTitleOf, loadAppTitles } from "./app_titles.js";
 import { requestName, resumeExchange } from "./exchanges/exchange_request.js";
 import { getOrder } from "./order_api.js";
 import { copiesNotice, exchangeProblems, listUnits, problemNotice } from "./order_copies.js";
@@ -144,6 +145,7 @@ export class OrderDetail {
         this.mail.load(),
         this.#loadOriginal(order),
         this.#loadUsername(order),
+        this.#loadAppTitles(order),
       ]);
     }, showError);
   }
@@ -189,13 +191,19 @@ export class OrderDetail {
     if (this.order) this.#show(this.order);
   }
 
+  async #loadAppTitles(order) {
+    if (this.appTitles) return;
+    this.appTitles = await loadAppTitles(order);
+    if (this.order && this.appTitles?.length) this.#show(this.order);
+  }
+
   #ownerOf({ user }) {
     return this.#usernames.get(user) ?? user;
   }
 
   #show(order) {
     const owner = this.#ownerOf(order);
-    const signature = JSON.stringify([order, this.original?.id, owner]);
+    const signature = JSON.stringify([order, this.original?.id, owner, this.appTitles ?? []]);
     if (signature === this.#shownSignature || !this.element.isConnected) return;
     this.#shownSignature = signature;
     if (!this.order) resumeExchange(requestName(order, this.account));
@@ -245,7 +253,11 @@ export class OrderDetail {
         this.#notes(order),
         this.#shipment(order),
         this.#payment(order),
-        card("history", "History", historyList(order, owner, this.shop, this.original)),
+        card(
+          "history",
+          "History",
+          historyList(order, owner, this.shop, this.original, this.appTitles),
+        ),
       );
     }
     this.slips.show([order], this.account);
@@ -461,7 +473,12 @@ export class OrderDetail {
         text
           ? h("p", { class: "typed", dir: "auto" }, text)
           : h("p", { class: "muted" }, "Erased with the customer's data"),
-        h("p", { class: "muted small" }, `${this.shop.formatDateTime(at)} · `, h("bdi", {}, by)),
+        h(
+          "p",
+          { class: "muted small" },
+          `${this.shop.formatDateTime(at)} · `,
+          h("bdi", {}, appTitleOf({ at, by }, this.appTitles) ?? by),
+        ),
       );
     return card(
       "notes",

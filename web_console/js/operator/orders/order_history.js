@@ -4,6 +4,7 @@
 import { h } from "../../lib/dom.js";
 import { formatIsoDate, formatMoney, isolateText } from "../../lib/format.js";
 import { remindersOf } from "../../lib/invoice_terms.js";
+import { appTitleOf } from "./app_titles.js";
 import {
   awaitedLine,
   changeLabels,
@@ -28,8 +29,9 @@ const FOLLOWED_LABELS = {
  * @param {Api.Order["user"]} owner the order's `user`, or the username if that is an alias
  * @param {import("../widgets/shop.js").Shop} shop
  * @param {Api.Order} [original] the order from which staff copied it
+ * @param {Api.AppTitle[]} [appTitles]
  */
-export function historyList(order, owner, shop, original) {
+export function historyList(order, owner, shop, original, appTitles) {
   const { refunds = [], placed_at: placedAt, user } = order;
   const changes = order.changes ?? [];
   /** @type {Record<string, string>} */
@@ -90,7 +92,8 @@ export function historyList(order, owner, shop, original) {
         entry(
           change.at,
           labelOf(change),
-          change.by && displayName(change.by === user ? owner : change.by),
+          change.by &&
+            displayName(change.by === user ? owner : (appTitleOf(change, appTitles) ?? change.by)),
           describeNote(order, change),
           change.internal_note,
         ),
