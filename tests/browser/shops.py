@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import sys
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager
 from http.client import HTTPConnection
@@ -11,6 +13,8 @@ from typing import Any, Final
 from playwright.sync_api import Page, expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper
+from tests.released import clock
+from tests.released.rolling_shop import wait_until_started
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.surroundings import ShopFolders
@@ -123,12 +127,26 @@ def set_up(shop: ShopHelper, settings: Mapping[str, Any]) -> None:
 
 @contextmanager
 def run_own_shop(
-    folders: ShopFolders, name: str, settings: Mapping[str, Any] = GERMANY
+    folders: ShopFolders,
+    name: str,
+    settings: Mapping[str, Any] = GERMANY,
+    *,
+    extra: str = "",
+    seconds_ago: int = 0,
 ) -> Iterator[ShopHelper]:
-    """Run an unreplicated shop that :func:`set_up` has prepared."""
+    """Run an unreplicated shop that :func:`set_up` has prepared.
+
+    :param extra: further sections of its configuration file.
+    :param seconds_ago: how far its clock is behind, until the cluster is restarted.
+    """
     folder = folders.mktemp(name) / "cluster"
-    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
-        cluster.start_all()
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
+        if seconds_ago:
+            past = [sys.executable, clock.__file__, str(time.time() - seconds_ago)]
+            cluster.start("past", "--role", "all", wrapper=past)
+            wait_until_started(cluster, "past")
+        else:
+            cluster.start_all()
         cluster.wait_until_upgraded()
         with cluster.operator() as operator:
             shop = ShopHelper(cluster, operator)

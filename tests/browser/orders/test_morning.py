@@ -6,8 +6,6 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import (
-    UNREPLICATED,
-    ShopHelper,
     expect_to_fit,
     log_in,
     open_browsers,
@@ -20,8 +18,7 @@ from tests.browser.order_pages import (
     order_row,
     printed_page_count,
 )
-from tests.browser.shops import BERLIN, GERMANY, set_up
-from tests.system.clusters import temporary_cluster
+from tests.browser.shops import BERLIN, run_own_shop
 
 PHONE = 390
 GRIND = {"label": "Grind", "choices": ["Whole", "Filter"]}
@@ -38,20 +35,15 @@ COUNT_STEPS = """() => {
 
 @pytest.fixture(scope="module")
 def roastery(shop_folders):
-    folder = shop_folders.mktemp("morning") / "cluster"
-    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
-        cluster.start_all()
-        with cluster.operator() as operator:
-            shop = ShopHelper(cluster, operator)
-            set_up(shop, GERMANY)
-            for item, name, details in (
-                ("BEANS", "House blend, 250 g", {"text_field": GRIND}),
-                ("MUG", "Mug", {"text_field": ENGRAVING}),
-                ("PAPER", "Filter papers", {}),
-            ):
-                product = {"item": item, "name": name, "price": 1000, "stock": 1000}
-                operator.call("put_item", {**product, "weight_grams": 100, **details})
-            yield shop
+    with run_own_shop(shop_folders, "morning") as shop:
+        for item, name, details in (
+            ("BEANS", "House blend, 250 g", {"text_field": GRIND}),
+            ("MUG", "Mug", {"text_field": ENGRAVING}),
+            ("PAPER", "Filter papers", {}),
+        ):
+            product = {"item": item, "name": name, "price": 1000, "stock": 1000}
+            shop.operator.call("put_item", {**product, "weight_grams": 100, **details})
+        yield shop
 
 
 @pytest.fixture

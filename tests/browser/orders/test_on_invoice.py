@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import re
-import sys
-import time
 
 import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility
-from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
+from tests.browser.browsers import ShopHelper, log_in, open_browsers
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import (
     click_action,
@@ -19,12 +17,9 @@ from tests.browser.order_pages import (
     order_action,
     order_row,
 )
-from tests.browser.shops import BERLIN, GERMANY, set_up
+from tests.browser.shops import BERLIN, GERMANY, run_own_shop
 from tests.browser.storefront.steps import mail_with
-from tests.released import clock
-from tests.released.rolling_shop import wait_until_started
 from tests.shop.notifications.smtp_server import SmtpServer
-from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 
 DAY = 86_400
@@ -50,16 +45,13 @@ def shop(shop_folders, smtp):
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\n"
         "from = shop@example.org\n"
     )
-    folder = shop_folders.mktemp("on-invoice") / "cluster"
-    with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
-        past = [sys.executable, clock.__file__, str(time.time() - 200 * DAY)]
-        cluster.start("past", "--role", "all", wrapper=past)
-        wait_until_started(cluster, "past")
-        with cluster.operator() as operator:
-            shop = ShopHelper(cluster, operator)
-            set_up(shop, {**GERMANY, **ACCOUNT, "withdrawal": True})
-            contact = {"name": "Café Eck", "email": "late@example.org"}
-            ship(shop, enter(shop, contact=contact))
+    settings = {**GERMANY, **ACCOUNT, "withdrawal": True}
+    with run_own_shop(
+        shop_folders, "on-invoice", settings, extra=extra, seconds_ago=200 * DAY
+    ) as past:
+        contact = {"name": "Café Eck", "email": "late@example.org"}
+        ship(past, enter(past, contact=contact))
+        cluster = past.cluster
         cluster.stop()
         cluster.start_all()
         with cluster.operator() as operator:

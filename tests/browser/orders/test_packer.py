@@ -6,8 +6,6 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import (
-    UNREPLICATED,
-    ShopHelper,
     expect_to_fit,
     log_in,
     open_browsers,
@@ -16,8 +14,7 @@ from tests.browser.browsers import (
 from tests.browser.more_menu import find_excess_buttons
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import fetch_order, order_row
-from tests.browser.shops import BERLIN, GERMANY, set_up
-from tests.system.clusters import temporary_cluster
+from tests.browser.shops import BERLIN, run_own_shop
 
 PHONE = 390
 MUG = {"item": "MUG", "name": "Mug", "price": 1000, "stock": 100, "weight_grams": 100}
@@ -25,14 +22,9 @@ MUG = {"item": "MUG", "name": "Mug", "price": 1000, "stock": 100, "weight_grams"
 
 @pytest.fixture(scope="module")
 def shop(shop_folders):
-    folder = shop_folders.mktemp("packer") / "cluster"
-    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
-        cluster.start_all()
-        with cluster.operator() as operator:
-            shop = ShopHelper(cluster, operator)
-            set_up(shop, GERMANY)
-            operator.call("put_item", MUG)
-            yield shop
+    with run_own_shop(shop_folders, "packer") as shop:
+        shop.operator.call("put_item", MUG)
+        yield shop
 
 
 @pytest.fixture
