@@ -11,8 +11,8 @@ import { api } from "../../lib/api.js";
  * @param {Api.Order} order
  * @returns {Promise<Api.AppTitle[] | undefined>}
  */
-export async function loadAppTitles({ changes = [], user }) {
-  if (!changes.some(({ by }) => by && by !== user && by !== OPERATOR)) return undefined;
+export async function loadAppTitles({ changes, user }) {
+  if (!changes?.some(({ by }) => by && by !== user && by !== OPERATOR)) return undefined;
   const response = await api("GET", "/app-titles").catch(() => null);
   return response?.titles;
 }
