@@ -257,6 +257,22 @@ class CatalogueReader:
         A failure does not make the page stale. After a timeout, other pages skip such
         calls for a while, so that they neither wait nor add to the load.
         """
+        with suppress(ApiError):
+            return await self._read_extra(call)
+        return None
+
+    async def is_missing(self, call: BoundCall[object]) -> bool:
+        """Return whether a call fails with ``not_found``, and is not merely slow.
+
+        It waits no longer than :meth:`read_extra`.
+        """
+        try:
+            await self._read_extra(call)
+        except ApiError as error:
+            return error.code == "not_found"
+        return False
+
+    async def _read_extra(self, call: BoundCall[T]) -> T:
         recent, clock = self._recent, self._clock
         response, args = Response(b""), _encode_arguments(call)
         is_paused = recent is not None and clock.seconds() < recent.extras_paused_until
@@ -264,15 +280,20 @@ class CatalogueReader:
             is_paused = (
                 self._generation.responses.get(call.name.encode() + args) is None
             )
-        if not (self.is_stale or is_paused):
-            deadline = clock.seconds() + EXTRA_WAIT_SECONDS_MAX
+        if self.is_stale or is_paused:
+            self._record(call.name, response)
+            raise _timeout_error()
+        deadline = clock.seconds() + EXTRA_WAIT_SECONDS_MAX
+        try:
             fetch = self._call(call.name, args)
-            with suppress(ApiError):
-                response = await self._wait(fetch, EXTRA_WAIT_SECONDS_MAX)
-            if recent and not response.body and clock.seconds() >= deadline:
+            response = await self._wait(fetch, EXTRA_WAIT_SECONDS_MAX)
+        except ApiError:
+            if recent and clock.seconds() >= deadline:
                 recent.extras_paused_until = deadline + EXTRAS_PAUSE_SECONDS
-        self._record(call.name, response)
-        return call.decode_response(response.body) if response.body else None
+            raise
+        finally:
+            self._record(call.name, response)
+        return call.decode_response(response.body)
 
     def _record(self, call: str, response: Response) -> None:
         self.call_names.append(call)

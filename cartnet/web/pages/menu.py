@@ -95,8 +95,7 @@ async def _find_missing_pages(shop: Settings, catalogue: CatalogueReader) -> lis
     return [
         path
         for path in doubtful
-        if path not in stored
-        and await catalogue.read_extra(FIND_REDIRECT(path=path)) is None
+        if path not in stored and await catalogue.is_missing(FIND_REDIRECT(path=path))
     ]
 
 

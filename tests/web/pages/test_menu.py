@@ -6,6 +6,8 @@ import pytest
 
 from cartnet.shop.redirects.routes import REDIRECT_DELAY_SECONDS_MAX
 from cartnet.shop.search.calls import CATEGORIES_PER_PAGE_MAX
+from cartnet.web.pages.catalogue import EXTRA_WAIT_SECONDS_MAX
+from tests.web.pages.documents import Document
 from tests.web.pages.shop_fixture import PagesTestCase
 
 pytestmark = pytest.mark.standard
@@ -59,6 +61,18 @@ class MenuTests(PagesTestCase):
         )
         self.console.clock.advance(REDIRECT_DELAY_SECONDS_MAX)
         self.assertIn("Us", self.page("/").texts("nav[@class='menu menu-bar']//a"))
+
+    def test_link_stays_if_its_redirect_is_slow_to_find(self) -> None:
+        self.put("cup")
+        self.save_menu([{"label": "Us", "path": "/pages/about"}])
+        self.console.calls.holds = "find_redirect"
+
+        wire = self.console.connect()
+        wire.send("GET", "/items/cup")
+        self.console.clock.advance(EXTRA_WAIT_SECONDS_MAX)
+
+        page = Document(wire.read_response().body)
+        self.assertEqual(page.texts("nav[@class='menu menu-bar']//a"), ["Us"])
 
     def test_category_leads_to_the_subcategories_that_are_left_out(self) -> None:
         self.put("cup")
