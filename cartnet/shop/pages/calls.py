@@ -123,7 +123,8 @@ REMOVE_PAGE: Final = Call(
     "remove_page",
     RemovePageArgs,
     "staff",
-    "Remove a page. Links to it in the setting `pages` are not removed",
+    "Remove a page. Unless its address redirects, this also removes it from the"
+    " settings `pages` and `accept`",
     http="DELETE /pages/{slug}",
     errors=("not_found", "conflict"),
     right="settings",
