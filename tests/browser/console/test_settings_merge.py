@@ -1,4 +1,4 @@
-"""Two people edit the same page of the settings at once."""
+"""Two people edit the same page of the settings at once, or a response is lost."""
 
 from __future__ import annotations
 
@@ -6,12 +6,11 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, Locator, Page, expect
+from playwright.sync_api import Browser, Locator, Page, Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
 from tests.browser.settings_page import (
-    GROUPS,
     add_method,
     change,
     click,
@@ -20,7 +19,7 @@ from tests.browser.settings_page import (
     save,
     saved,
 )
-from tests.system.clusters import temporary_cluster
+from tests.browser.shops import run_own_shop
 from tests.system.surroundings import ShopFolders
 
 PARCEL = {"id": "parcel", "name": "Parcel", "price": 590, "countries": ["DE"]}
@@ -32,12 +31,9 @@ MERGED = "The form now shows their changes together with yours."
 @pytest.fixture(scope="module")
 def own_shop(shop_folders: ShopFolders) -> Iterator[ShopHelper]:
     """Run a cluster of its own, because saved settings would affect other tests."""
-    folder = shop_folders.mktemp("merge") / "cluster"
-    with temporary_cluster(folder, GROUPS, console=True) as cluster:
-        cluster.warnings.append(r"warning  the currency has changed.*\n")
-        cluster.start_all()
-        with cluster.operator() as operator:
-            yield ShopHelper(cluster, operator)
+    with run_own_shop(shop_folders, "merge", {}) as shop:
+        shop.cluster.warnings.append(r"warning  the currency has changed.*\n")
+        yield shop
 
 
 @pytest.fixture
@@ -224,3 +220,81 @@ def test_parts_of_the_address(browsers: Browsers, shop: ShopHelper) -> None:
     save_second(second)
 
     assert saved(shop)["address"] == "2 Oak St\nDayton"
+
+
+def test_edit_of_a_field_that_no_longer_applies(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    change(shop, shipping=490)
+    first, second = open_twice(browsers, shop, "shipping")
+    add_method(first, "Express", "15", "Austria")
+    fill(second, {"Flat price": "5.90"})
+    save(first)
+
+    click(second, "Save")
+
+    expect(second.locator(".dock [role=alert]")).to_contain_text(
+        "After their changes, this no longer applies: Flat price."
+    )
+
+
+def lose_save(browsers: Browsers, page: Page, *, arrives: bool = True) -> None:
+    """Save the form, but get no response."""
+
+    def lose(route: Route) -> None:
+        if arrives:
+            route.fetch()
+        route.abort()
+
+    browsers.allow_error("ERR_FAILED")
+    page.route("**/api/v1/settings", lose, times=1)
+    click(page, "Save")
+    expect(page.get_by_text("may have been saved anyway")).to_be_visible()
+
+
+@pytest.mark.parametrize("arrives", [True, False])
+@pytest.mark.parametrize("price", [590, 690])
+def test_correction_after_a_lost_response(
+    browsers: Browsers, shop: ShopHelper, price: int, arrives: bool
+) -> None:
+    change(shop, shipping_methods=[PARCEL])
+    version = saved(shop)["version"]
+    page = open_page(browsers, shop, "settings?show=shipping")
+    fill(page, {"Price": "0.69"})
+    lose_save(browsers, page, arrives=arrives)
+
+    fill(page, {"Price": f"{price / 100:.2f}"})
+    expect(page.get_by_text("Unsaved changes", exact=True)).to_be_visible()
+    save(page)
+
+    assert column(shop, "shipping_methods", "price") == [(price,)]
+    if not arrives:  # The mistyped price was never offered.
+        assert saved(shop)["version"] == version + (price != PARCEL["price"])
+
+
+def test_discarding_after_a_lost_response(browsers: Browsers, shop: ShopHelper) -> None:
+    page = open_page(browsers, shop, "settings")
+    fill(page, {"Shop name": "Saved"})
+    lose_save(browsers, page)
+    fill(page, {"Shop name": "Typed"})
+
+    click(page, "Discard")
+    click(page.get_by_role("dialog"), "Discard")
+
+    expect(field(page, "Shop name")).to_have_value("Saved")
+
+
+def test_colleague_saves_after_a_lost_response(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    change(shop, shipping_methods=[PARCEL])
+    page = open_page(browsers, shop, "settings?show=shipping")
+    add_method(page, "Express", "15", "Austria")
+    lose_save(browsers, page)
+    parcel, express = saved(shop)["shipping_methods"]
+    change(shop, shipping_methods=[parcel | {"price": 690}, express])
+
+    fill(row(page, "Express"), {"Price": "16"})
+    save_second(page)
+
+    assert column(shop, "shipping_methods", "price") == [(690,), (1600,)]

@@ -104,3 +104,29 @@ def test_form_says_that_two_taxes_are_not_supported(browsers, shop):
     expect(warning).to_be_visible()
     country.select_option("US")
     expect(warning).to_be_hidden()
+
+
+def test_rates_of_a_colleague_are_not_lost_unseen(browsers, shop):
+    def load(*postcodes):
+        batch = {"batch": postcodes[-1]}
+        rates = [{"country": "US", "rate": "5", "postcodes": postcodes}]
+        shop.operator.call("stage_tax_rates", batch | {"rates": rates})
+        shop.operator.call("switch_tax_table", batch | {"rows": len(postcodes)})
+
+    page = open_page(browsers, shop, "tax-table")
+    load("10001")
+    choose_files(page, {"ohio.csv": OHIO})
+    expect(section(page, "Preview")).to_contain_text("replace the 1 rate")
+
+    load("10001", "10002", "10003")
+    click(page, "Load 2 rates")
+    expect(page.get_by_text("meanwhile: it now has 3 rates")).to_be_visible()
+    click(page, "Load 2 rates")
+    expect(page.get_by_text("The shop has 2 rates")).to_be_visible()
+
+    click(page, "Remove all …")
+    load("10004")
+    question = dialog(page, "Remove 2 rates?")
+    click(question, "Remove all")
+    expect(question).to_contain_text("meanwhile: it now has 1 rate")
+    assert shop.operator.call("get_tax_table")["rows"] == 1

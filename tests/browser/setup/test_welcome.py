@@ -8,7 +8,14 @@ from playwright.sync_api import expect
 from tests.browser.browsers import ShopHelper, expect_to_fit, violations
 from tests.browser.german_shop import confirm
 from tests.browser.operator_page import dialog, open_page, open_view
-from tests.browser.settings_page import click, expect_error, field, saved, section
+from tests.browser.settings_page import (
+    change,
+    click,
+    expect_error,
+    field,
+    saved,
+    section,
+)
 
 
 @pytest.fixture
@@ -132,3 +139,22 @@ def test_no_welcome(new_cluster, browsers, reason):
                 customer.call("add_to_cart", {"item": "A", "quantity": 1})
                 customer.call("checkout")
         expect_no_welcome(open_page(browsers, shop, ""))
+
+
+def test_someone_else_sets_up_the_shop_first(closed_shop, browsers):
+    def save_first(route):
+        change(closed_shop, name="Theirs")
+        route.continue_()
+
+    browsers.allow_error("409")
+    page = open_page(browsers, closed_shop, "")
+    field(page, "Shop name").fill("Mine")
+    field(page, "Country").select_option(label="Germany")
+    expect(field(page, "Formats")).to_have_value("de-DE")
+    page.route("**/api/v1/settings", save_first, times=1)
+
+    click(page, "Save and continue")
+
+    expect(page.locator(".toast")).to_contain_text("has been set up meanwhile")
+    expect(welcome(page)).to_have_count(0)
+    assert saved(closed_shop)["name"] == "Theirs"

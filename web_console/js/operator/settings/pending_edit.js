@@ -104,15 +104,24 @@ export class PendingEdit {
   }
 }
 
-/** Create the notice for a form whose edits were merged with those of someone else. */
-export function mergeNotice(/** @type {string[]} */ conflicts) {
+/**
+ * Create the notice for a form whose edits were merged with those of someone else.
+ * @param {string[]} conflicts
+ * @param {Field[]} dropped the edited fields that the other person's changes have hidden
+ */
+export function mergeNotice(conflicts, dropped) {
   const items = conflicts.map((text) => h("li", {}, text));
+  const labels = dropped.map(({ element }) => labelOf(element)).join(", ");
+  const sentences = [
+    labels && `After their changes, this no longer applies: ${labels}.`,
+    items.length > 0 &&
+      "You both changed the following, and the form keeps your version. Save again to replace " +
+        "theirs. Their other changes are kept.",
+  ];
   return warningNotice(
     "Not saved: someone else has changed the settings",
-    conflicts.length
-      ? "You both changed the following, and the form keeps your version. Save again to replace " +
-          "theirs. Their other changes are kept."
-      : "The form now shows their changes together with yours. Check it, and save again.",
+    sentences.filter(Boolean).join(" ") ||
+      "The form now shows their changes together with yours. Check it, and save again.",
     items.length > 0 &&
       h("ul", { class: "conflicts", tabindex: "0", "aria-label": "Conflicts" }, items),
   );
@@ -144,7 +153,7 @@ function describeRow(title, value, fields, names) {
 
 /** Say what a field shows, in the form's own words and units. */
 function describeField(/** @type {Field} */ { element, value }) {
-  const label = findLabels(element)[0]?.textContent ?? "A setting";
+  const label = labelOf(element);
   if (value === undefined || isSame(value, [])) return `${label}: they cleared it.`;
   if (typeof value === "boolean" && !element.querySelector("select"))
     return `${label}: they turned it ${value ? "on" : "off"}.`;
@@ -153,6 +162,10 @@ function describeField(/** @type {Field} */ { element, value }) {
     .filter((each) => !element.contains(each.closest("[hidden]")))
     .map(textOf);
   return describeTexts(label, texts);
+}
+
+function labelOf(/** @type {Element} */ element) {
+  return findLabels(element)[0]?.textContent ?? "A setting";
 }
 
 function textOf(/** @type {Element} */ control) {

@@ -34,6 +34,7 @@ export class SettingsPage {
   #unedited = new Map(); // Each field's value as JSON, as it is without the user's edits.
   #bases = new Map(); // The same as `readDraft` returns it, for a merge with another's edits.
   #idempotency = new IdempotencyKeys();
+  #unconfirmed = null; // The last request to save, if it is unknown whether it took effect.
   #refused = null; // The field that the server last refused.
   #submission = new Submission();
 
@@ -43,7 +44,7 @@ export class SettingsPage {
   }
 
   get unsaved() {
-    return this.#editedFields().length > 0;
+    return this.#unconfirmed !== null || this.#editedFields().length > 0;
   }
 
   draw() {}
@@ -176,7 +177,7 @@ export class SettingsPage {
     this.#bases.set(field, readDraft(field));
   }
 
-  /** Show someone else's `settings` together with the edits, and return the conflicts. */
+  /** Show someone else's `settings` together with the edits, and report what became of these. */
   #rebase(settings) {
     const edited = this.#editedFields();
     const contested = edited.filter((field) => differs(field, settings, this.#saved));
@@ -185,9 +186,13 @@ export class SettingsPage {
       .map((field) => new PendingEdit(field, this.#bases.get(field)));
     const kept = edited.filter((field) => !contested.includes(field));
     this.#merge(settings, kept);
-    const conflicts = edits.flatMap((edit) => edit.restore(settings));
+    const conflicts = new Map(edits.map((edit) => [edit.field, edit.restore(settings)]));
     this.#update();
-    return conflicts;
+    const dropped = edited.filter(({ element, value }) => element.hidden && value !== undefined);
+    for (const field of dropped) conflicts.delete(field);
+    if (this.unsaved || dropped.length)
+      setChildren(this.problem, mergeNotice([...conflicts.values()].flat(), dropped));
+    else toast("These changes have been saved already.");
   }
 
   #update() {
@@ -210,20 +215,23 @@ export class SettingsPage {
     });
     if (!confirmed) return;
     this.problem.replaceChildren();
+    const mayBeOutdated = this.#unconfirmed !== null;
+    this.#unconfirmed = null;
     this.#merge(this.#saved);
     this.save.focus();
+    if (mayBeOutdated) await this.opened(new URLSearchParams());
   }
 
   async #submit(isRepeat = false) {
-    const edited = this.#editedFields();
-    if (this.#submission.isBusy || !edited.length) return;
+    if (this.#submission.isBusy || !this.unsaved) return;
     this.problem.replaceChildren();
     this.#refused?.showError(null);
     if (!this.#checkEdits()) return;
     let mayRepeat = false;
-    const send = () => this.#send(edited);
+    const send = () => this.#send();
     await this.#submission.run(this.save, send, async (error) => {
       this.#idempotency.recordFailure(error);
+      this.#update();
       mayRepeat = await this.#explain(error, isRepeat);
     });
     if (mayRepeat) await this.#submit(true);
@@ -236,7 +244,38 @@ export class SettingsPage {
     return isValid;
   }
 
-  async #send(edited) {
+  async #send() {
+    if (this.#unconfirmed && !(await this.#findOutcome())) return;
+    if (this.unsaved) {
+      if (!this.#checkEdits()) return;
+      const request = this.#createRequest();
+      await this.#section.beforeSave?.(this.#saved);
+      if (!(await this.#patch(request))) return;
+    }
+    toast("Settings saved.");
+  }
+
+  /**
+   * Find out whether the unconfirmed request took effect, so that it is not taken for someone
+   * else's change. Resolves to whether saving can continue.
+   */
+  async #findOutcome() {
+    const request = this.#unconfirmed;
+    const { version } = await api("GET", "/settings");
+    try {
+      // Once it is outdated, the request can only return the outcome that is stored with its key.
+      if (version !== request.body.expected_version) return await this.#patch(request);
+    } catch (error) {
+      if (error.details?.version === undefined) throw error;
+    }
+    this.#unconfirmed = null;
+    this.#update();
+    return true;
+  }
+
+  /** Return the request that saves the edits, with what the fields hold at this moment. */
+  #createRequest() {
+    const edited = this.#editedFields();
     const entered = Object.fromEntries(edited.map(({ name, value }) => [name, value ?? null]));
     const body = {
       ...disputedValues(this.#saved),
@@ -246,9 +285,18 @@ export class SettingsPage {
     };
     const sent = new Map(this.#fields.map((field) => [field, toJson(field.value)]));
     const bases = new Map(this.#fields.map((field) => [field, readDraft(field)]));
-    const { key } = this.#idempotency.keyFor(body);
-    await this.#section.beforeSave?.(this.#saved);
-    const settings = await api("PATCH", "/settings", { body, key });
+    return { body, key: this.#idempotency.keyFor(body).key, sent, bases };
+  }
+
+  /** Send a request. Resolves to false if newer edits had to be merged with someone else's. */
+  async #patch(request) {
+    const { body, key, sent, bases } = request;
+    const settings = await api("PATCH", "/settings", { body, key }).catch((error) => {
+      if (error.outcomeUnknown) this.#unconfirmed = request;
+      else if (!error.isTransient) this.#unconfirmed = null;
+      throw error;
+    });
+    this.#unconfirmed = null;
     try {
       await this.#section.afterSave?.();
     } catch (error) {
@@ -256,11 +304,14 @@ export class SettingsPage {
       this.shop.applySettings(settings);
       throw error;
     }
-    this.#unedited = sent; // Keep what was typed during the request.
+    this.#unedited = sent; // Keep what has been typed since.
     this.#bases = bases;
-    this.#merge(settings, this.#editedFields());
+    // A repeated request returns the latest settings, which someone else may have saved.
+    const needsMerge = this.unsaved && settings.version > body.expected_version + 1;
+    if (needsMerge) this.#rebase(settings);
+    else this.#merge(settings, this.#editedFields());
     this.shop.applySettings(settings);
-    toast("Settings saved.");
+    return !needsMerge;
   }
 
   /** Show why saving failed. Resolves to true instead if only another page was saved meanwhile. */
@@ -291,10 +342,8 @@ export class SettingsPage {
     }
     if (!this.#checkEdits()) return false; // A merge would lose an invalid entry typed meanwhile.
     const mayRepeat = !isRepeat && !this.#isAffectedBy(settings);
-    const conflicts = this.#rebase(settings);
+    this.#rebase(settings);
     this.shop.applySettings(settings);
-    if (!this.unsaved) toast("These changes have been saved already.");
-    else if (!mayRepeat) setChildren(this.problem, mergeNotice(conflicts));
     return mayRepeat;
   }
 

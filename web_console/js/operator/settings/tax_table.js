@@ -2,7 +2,7 @@
 // The view that previews, loads and removes the table of tax rates by postcode.
 
 import { TAX_FILE_BYTES_MAX } from "../../../generated/constants.js";
-import { api } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
@@ -75,11 +75,24 @@ export class TaxTable {
   draw() {}
 
   opened() {
-    api("GET", "/tax-table").then(
-      ({ rows }) => this.#showCount(rows),
-      showReadErrorIn(this.status),
-    );
+    attempt(() => this.#loadCount(), showReadErrorIn(this.status));
     warnOfUnusablePostcodes(this.unusable);
+  }
+
+  async #loadCount() {
+    this.#showCount((await api("GET", "/tax-table")).rows);
+  }
+
+  /**
+   * Throw if the shop has another number of rates than the user has agreed to lose.
+   * @param {number} rows
+   * @param {string} advice
+   */
+  async #checkCount(rows, advice) {
+    await this.#loadCount();
+    if (this.#rows === rows || this.#rows === 0) return;
+    const change = `The shop's rates have changed meanwhile: it now has ${plural(this.#rows, "rate")}.`;
+    throw new ApiError("conflict", `${change} ${advice}`);
   }
 
   /** @param {number} rows */
@@ -93,14 +106,18 @@ export class TaxTable {
   async #preview(content) {
     /** @type {Api.TaxTableReport} */
     const { rows, notices, examples } = await upload("/tax-table?check=true", content);
+    await this.#loadCount();
+    const replaces = ` This file will replace the ${plural(this.#rows, "rate")} that the shop has, in all states.`;
+    const outlook = h("p", {}, "Nothing has changed yet.", this.#rows > 0 && replaces);
     const load = async () => {
+      outlook.remove(); // Even an attempt that seems to fail can make it untrue.
+      await this.#checkCount(this.#rows, "Load again to replace them with this file's.");
       /** @type {Api.TaxTableReport} */
       const report = await upload("/tax-table", content);
       this.#changed(report.rows, "Rates loaded.");
     };
-    const replaces = ` This file will replace the ${plural(this.#rows, "rate")} that the shop has, in all states.`;
     this.file.show(
-      h("p", {}, "Nothing has changed yet.", this.#rows > 0 && replaces),
+      outlook,
       notices.map((text) => h("p", { class: "notice warn wrap-anywhere" }, text)),
       examples.length > 0 && exampleTable(examples),
       this.file.confirmButton(`Load ${plural(rows, "rate")}`, load),
@@ -108,12 +125,16 @@ export class TaxTable {
   }
 
   #remove() {
+    const rows = this.#rows;
     openFormDialog({
-      title: `Remove ${plural(this.#rows, "rate")}?`,
+      title: `Remove ${plural(rows, "rate")}?`,
       description: "New orders are then taxed at the rates in the settings.",
       confirmLabel: "Remove all",
       danger: true,
-      send: (_, { key }) => api("DELETE", "/tax-table", { key }),
+      send: async (_, { key }) => {
+        await this.#checkCount(rows, "Cancel, and start again to remove them.");
+        await api("DELETE", "/tax-table", { key });
+      },
       done: () => this.#changed(0, "Rates removed."),
     });
   }

@@ -177,12 +177,22 @@ class WelcomeForm {
     if (!areValid(fields)) return this.element.querySelector("[aria-invalid]").focus();
     const showError = (/** @type {import("../../lib/api.js").ApiError} */ error) => {
       this.#idempotency.recordFailure(error);
+      if (error.code === "conflict" && error.details.version) return this.#giveWay();
       const field = fields.find(({ name }) => name === error.details.field);
       if (field) showFieldError(field, error);
       else setChildren(this.#problem, errorNotice(error));
       field?.input.focus();
     };
     return this.#submission.run(this.save, () => this.#send(), showError);
+  }
+
+  /** End the step, because someone else or an earlier attempt has saved the first settings. */
+  async #giveWay() {
+    const settings = await attempt(() => api("GET", "/settings"));
+    if (settings) this.shop.applySettings(settings);
+    const text = "Not saved, because the shop has been set up meanwhile. Check its settings.";
+    toast(text, null, { persistent: true });
+    this.onDone();
   }
 
   async #send() {
