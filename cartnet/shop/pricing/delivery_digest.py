@@ -28,8 +28,8 @@ def digest_quote(
 
     The customer chooses one afterwards, and a change to another must not refuse them.
     """
-    parts = [_hash_terms(shipping, each, lines) for each in payments or [None]]
-    return ".".join(dict.fromkeys(parts))
+    parts = [_hash_terms(shipping, each, lines) for each in payments]
+    return ".".join(dict.fromkeys(parts)) or _hash_terms(shipping, None, lines)
 
 
 def matches_digest(
