@@ -278,3 +278,20 @@ def test_form_sends_the_key_with_a_typed_number(browsers, shop, is_order_readabl
 
     [statement] = eventually(matched, "the statement is matched to its order")
     assert statement.get("protected")
+
+
+@pytest.mark.full
+def test_a_second_note_is_not_dropped_silently(browsers, shop) -> None:
+    change_settings(shop, withdrawal=True)
+    statement = {"name": "Bo Ek", "email": "bo@example.org", "contract": "Lamp"}
+    withdrawal = shop.operator.call("withdraw", statement)["id"]
+    page = open_page(browsers, shop, "withdrawals")
+    card = page.get_by_role("region", name="Withdrawal").filter(has_text=withdrawal)
+    card.get_by_role("button", name="Mark as resolved").last.click()
+    asked = dialog(page, "Mark this withdrawal as resolved?")
+    asked.get_by_label("Note for staff").fill("He keeps it")
+    shop.operator.call("resolve_withdrawal", {"withdrawal": withdrawal})
+
+    asked.get_by_role("button", name="Mark as resolved").click()
+
+    expect(asked).to_contain_text("your note was not saved")

@@ -10,11 +10,12 @@ import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { findItems, findWhile } from "../items/item_api.js";
 import { describeItem } from "../items/item_picker.js";
-import { titleOf } from "../items/item_values.js";
+import { isSame, titleOf } from "../items/item_values.js";
 import { combobox } from "../widgets/combobox.js";
 import { errorNotice, showReadErrorIn } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { Poller } from "../widgets/poller.js";
+import { beforeWrite } from "../widgets/requests.js";
 import { backLink, section } from "../widgets/sections.js";
 
 /**
@@ -26,6 +27,7 @@ const DESCRIPTION =
   "Drag products, or use the arrows. Numbered ones come first in the shop and in each category, " +
   "and the rest follow by name. Changes are saved at once.";
 const TOO_MANY = `At most ${ITEM_IDS_MAX} products can have a number. Remove one first.`;
+const OUTDATED = "The order of products was changed meanwhile. Check it, and try again.";
 const SCROLL_MARGIN_PX = 140;
 
 const keyOf = (/** @type {Product} */ { group, id }) => (group ? `group ${group}` : `item ${id}`);
@@ -46,6 +48,9 @@ export class Arrange {
   #count = 0; // The number of products, from the top, that have a position.
   /** @type {Product[] | null} The items that have a position. The first save fetches them. */
   #stored = null;
+  /** @type {Product[]} The products with a position, as they were last loaded or saved. */
+  #placed = [];
+  #revision = 0; // The catalogue's revision that includes our last save.
   #saves = Promise.resolve();
 
   constructor() {
@@ -65,11 +70,12 @@ export class Arrange {
     this.element = h("div", { class: "stack" }, this.problem, card);
     // The poller only repeats a load that has failed.
     this.loader = new Poller(
-      () => findWhile({ sort: "featured", ungrouped: false }, (found) => isPlaced(found.at(-1))),
+      findProducts,
       (/** @type {Product[]} */ products) => {
         this.stop();
         if (this.#products.length === 0) this.problem.replaceChildren();
-        this.#show(products, products.filter(isPlaced).length);
+        this.#placed = products.filter(isPlaced);
+        this.#show(products, this.#placed.length);
         setText(this.note, products.length ? "" : "No products yet.");
       },
       showReadErrorIn(this.problem),
@@ -191,7 +197,10 @@ export class Arrange {
     this.unsaved += 1;
     this.#saves = this.#saves.then(async () => {
       try {
-        this.#stored = await savePositions(products.slice(0, count), this.#stored);
+        await beforeWrite(rejectOutdatedOrder(this.#placed, this.#revision));
+        const placed = products.slice(0, count);
+        [this.#stored, this.#revision] = await savePositions(placed, this.#stored);
+        this.#placed = placed;
         this.problem.replaceChildren();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -206,9 +215,28 @@ export class Arrange {
   }
 }
 
+/** Fetch the products that have a position, and some of those that follow. */
+function findProducts() {
+  return findWhile({ sort: "featured", ungrouped: false }, (found) => isPlaced(found.at(-1)));
+}
+
 /**
- * Number the products, each on one of its items, and clear all other positions.
- * @type {(products: Product[], stored: Product[] | null) => Promise<Product[]>}
+ * Throw a conflict unless the `placed` products are still those with a position, in that order.
+ * @type {(placed: Product[], revision: number) => Promise<void>}
+ */
+async function rejectOutdatedOrder(placed, revision) {
+  // The search for any group reports the index's revision. An index that lacks our own last save
+  // has no later one either.
+  const index = await findItems({ group: "-" });
+  if ((index.revision ?? 0) < revision) return;
+  const current = (await findProducts()).filter(isPlaced);
+  if (!isSame(current.map(keyOf), placed.map(keyOf))) throw new ApiError("conflict", OUTDATED);
+}
+
+/**
+ * Number the products, each on one of its items, and clear all other positions. Resolves to those
+ * items and the catalogue's new revision.
+ * @type {(products: Product[], stored: Product[] | null) => Promise<[Product[], number]>}
  */
 async function savePositions(products, known) {
   const stored = known ?? (await findPositionedItems());
@@ -221,8 +249,8 @@ async function savePositions(products, known) {
   // An unchanged item is left out, because each change is reported to apps.
   for (const { id, position } of stored) if (positions.get(id) === position) positions.delete(id);
   const items = [...positions].map(([id, position]) => ({ ids: [id], position }));
-  await api("PATCH", "/inventory", { body: { items }, key: newIdempotencyKey() });
-  return placed;
+  const saved = await api("PATCH", "/inventory", { body: { items }, key: newIdempotencyKey() });
+  return [placed, saved.revision];
 }
 
 /** Fetch the items that have a position. Their products come first, each with all its variants. */

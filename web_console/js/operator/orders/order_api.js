@@ -2,11 +2,26 @@
 
 import { ApiError, api } from "../../lib/api.js";
 import { normaliseText, parseInteger } from "../../lib/input.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, beforeWrite } from "../widgets/requests.js";
 import { describeChange } from "./order_labels.js";
 import { listUnmatchedPayments } from "./unmatched_payments.js";
 
 const NUMBER_PREFIX = /^(order ?)?(n[or]\.?|№)? ?#?/i;
+
+/** The words for the details that an action can replace or rely on, by their names in the API. */
+const DETAILS = {
+  address: "address",
+  billing_address: "billing address",
+  email: "email address",
+  name: "name",
+  note: "order note",
+  phone: "phone number",
+  tracking: "tracking number",
+  vat_id: "VAT ID",
+};
+
+/** The orders, as they were displayed, for which an action was sent and got no response. */
+const unconfirmed = new WeakSet();
 
 function find(query) {
   return api("GET", `/orders/search?${new URLSearchParams(query)}`);
@@ -91,7 +106,7 @@ export async function getOrder(id) {
  * Apply an action to an order, and resolve to the updated order.
  *
  * If another user or tab has changed the order since it was displayed, fail with a conflict instead
- * of overwriting their change.
+ * of overwriting their change. A staff note overwrites nothing, so it is always added.
  *
  * @param action the last part of the call's path, such as "mark" or "refunds"
  * @param isRetry whether an earlier attempt with this key may have succeeded
@@ -99,17 +114,48 @@ export async function getOrder(id) {
  * @throws ApiError
  */
 export async function updateOrder(order, action, body, { key, isRetry = false }) {
-  if (!isRetry) {
-    const change = describeChange(order, await getOrder(order.id));
-    if (change !== null) {
-      throw new ApiError(
-        "conflict",
-        `This order was changed elsewhere and ${change}. Your change was not applied.`,
-      );
-    }
-  }
+  if (action !== "note") await rejectOutdatedAction(order, action, body, isRetry);
   const path = `/orders/${encodeURIComponent(order.id)}/${action}`;
-  const result = await api("POST", path, { body, key });
+  const result = await api("POST", path, { body, key }).catch((error) => {
+    if (error.outcomeUnknown) unconfirmed.add(order);
+    throw error;
+  });
   // An action's result lacks the order's holds, its copies and any problem of its exchange.
   return (await attempt(() => getOrder(order.id))) ?? result;
+}
+
+/** Throw a conflict if a change since the order was `shown` affects an action. */
+async function rejectOutdatedAction(shown, action, body, isRetry) {
+  // A retry would mistake its own effect for such a change. A refund is checked all the same,
+  // because a colleague may have made it meanwhile, and the customer would be paid twice.
+  if (isRetry && action !== "refunds") return;
+  const current = await beforeWrite(getOrder(shown.id));
+  const change = describeChange(shown, current) ?? describeNewDetail(shown, current, action, body);
+  if (change === null || (isRetry && (await hasOwnRefund(shown, current)))) return;
+  const message =
+    unconfirmed.has(shown) && !isRetry
+      ? `This order ${change}, perhaps from your earlier attempt. This attempt was not applied.`
+      : `This order was changed elsewhere and ${change}. Your change was not applied.`;
+  throw new ApiError("conflict", message);
+}
+
+/** Resolve to whether the user has made a refund since an order was `shown`. */
+async function hasOwnRefund(shown, { changes = [] }) {
+  const { user } = await beforeWrite(api("GET", "/session"));
+  const isNew = (refund) => refund && !shown.refunds?.some(({ id }) => id === refund);
+  return changes.some(({ by, refund }) => by === user && isNew(refund));
+}
+
+/** Describe a changed detail that an action would replace or rely on, or return null. */
+function describeNewDetail(before, after, action, body) {
+  const read = (order, name) => JSON.stringify(order[name] ?? order.contact?.[name]);
+  const isChanged = (name) => DETAILS[name] && read(before, name) !== read(after, name);
+  const name = detailsOf(action, body).find(isChanged);
+  return name ? `has another ${DETAILS[name]} now` : null;
+}
+
+/** Return the names of the details that an action replaces or relies on. */
+function detailsOf(action, { contact = {}, remove = [], ...rest }) {
+  if (action === "mark") return "tracking" in rest ? ["address", "tracking"] : ["address"];
+  return action === "correct" ? [...Object.keys({ ...contact, ...rest }), ...remove] : [];
 }

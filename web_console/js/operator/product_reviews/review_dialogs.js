@@ -2,10 +2,12 @@
 // The dialogs in which staff reply to a review, hide it or erase it.
 
 import { REVIEW_TEXT_CHARACTERS_MAX } from "../../../generated/constants.js";
-import { api } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
+import { isolateText } from "../../lib/format.js";
 import { SelectField } from "../widgets/fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
+import { beforeWrite } from "../widgets/requests.js";
 
 /** @typedef {(review: Api.StaffProductReview, done: (message: string) => void) => void} Dialog */
 
@@ -30,8 +32,31 @@ export function changeReview({ id }, body, key) {
   return api("POST", `/product-reviews/${encodeURIComponent(id)}`, { body, key });
 }
 
+/** Fetch a review again, before it is changed. Resolves to undefined if it is no longer listed. */
+export async function reloadReview(/** @type {Api.StaffProductReview} */ { id, item }) {
+  const query = new URLSearchParams({ item });
+  for (;;) {
+    /** @type {Api.FoundProductReviews | null} */
+    const page = await beforeWrite(api("GET", `/product-reviews/find?${query}`)).catch((error) => {
+      if (error.code !== "not_found") throw error;
+      return null; // The item has been removed.
+    });
+    const found = page?.reviews.find((each) => each.id === id);
+    if (found || !page?.next) return found;
+    query.set("after", page.next);
+  }
+}
+
 /** @type {Dialog} */
 export function openReplyDialog(review, done) {
+  let seen = review.reply;
+  const save = async (/** @type {string} */ reply, /** @type {string} */ key) => {
+    const stored = (await reloadReview(review))?.reply;
+    if (!stored || stored === seen || stored === reply) return changeReview(review, { reply }, key);
+    seen = stored;
+    const problem = `The reply has been changed meanwhile to “${isolateText(stored)}”.`;
+    throw new ApiError("conflict", `${problem} Save again to replace it.`);
+  };
   const field = new TextField("reply", "Your reply", {
     lines: 5,
     value: review.reply ?? "",
@@ -50,8 +75,7 @@ export function openReplyDialog(review, done) {
     fields: [field],
     confirmLabel: "Save reply",
     // Text that is pasted from a document has tabs, which the server refuses.
-    send: ({ reply = "" }, { key }) =>
-      changeReview(review, { reply: reply.replace(/[^\P{Cc}\n]/gu, " ") }, key),
+    send: ({ reply = "" }, { key }) => save(reply.replace(/[^\P{Cc}\n]/gu, " "), key),
     done: () => done(field.value ? "Reply saved." : "Reply removed."),
   });
 }

@@ -1,7 +1,7 @@
 // @ts-check
 // One review in the list for staff, with its actions.
 
-import { newIdempotencyKey } from "../../lib/api.js";
+import { ApiError, newIdempotencyKey } from "../../lib/api.js";
 import { h, svg } from "../../lib/dom.js";
 import { showErrorIn } from "../widgets/error_notice.js";
 import { MoreMenu } from "../widgets/more_menu.js";
@@ -12,7 +12,10 @@ import {
   openHideDialog,
   openReplyDialog,
   REASONS,
+  reloadReview,
 } from "./review_dialogs.js";
+
+const HIDDEN_MEANWHILE = "Somebody has hidden this review meanwhile. See why under Hidden.";
 
 const STAR = "M12 3l2.7 5.8 6.3.8-4.6 4.4 1.2 6.3L12 17.2l-5.6 3.1L7.6 14 3 9.6l6.3-.8z";
 
@@ -134,6 +137,8 @@ function publishButton(review, problem, onChanged) {
   const submission = new Submission();
   const publish = async () => {
     problem.replaceChildren();
+    if (review.status !== "hidden" && (await reloadReview(review))?.status === "hidden")
+      throw new ApiError("conflict", HIDDEN_MEANWHILE);
     await changeReview(review, { status: "published" }, newIdempotencyKey());
     await onChanged("Review published.");
   };

@@ -235,10 +235,13 @@ export class ProductForm {
       values.includes(null) ||
       !this.#checkVariants(kept) ||
       !isStockSettled ||
+      !this.#checkOverwrites(shared, values) ||
       !(await this.shared.categories.checkCurrent())
     ) {
       this.card.revealErrors();
-      (this.element.querySelector("[aria-invalid]") ?? this.card.stockQuestion).focus();
+      const invalid = this.element.querySelector("[aria-invalid]");
+      invalid?.closest("details")?.setAttribute("open", "");
+      (invalid ?? this.card.stockQuestion).focus();
       return null;
     }
     const title = shared.title ?? this.shared.shown.title;
@@ -287,6 +290,13 @@ export class ProductForm {
     if (stored.length === 0 || !(await isRenaming(stored))) return null;
     const { text } = stored[0].group;
     return text || this.kept.length === 1 ? text : null;
+  }
+
+  /** Return whether the user has seen every stored value that the edited ones replace. */
+  #checkOverwrites(shared, values) {
+    if (this.stored.length === 0) return true;
+    const results = this.kept.map((each, at) => each.isNew || each.overwrites.passes(values[at]));
+    return this.shared.overwrites.passes(shared) && results.every(Boolean);
   }
 
   /** Return whether customers can tell the new and the changed variants from the others. */

@@ -22,6 +22,7 @@ import {
 } from "../items/item_values.js";
 import { areValid } from "../widgets/fields.js";
 import { NetContentField } from "./net_content_field.js";
+import { OverwriteCheck } from "./overwrite_check.js";
 import { CancelSaleField, describeOwnSale } from "./own_sale.js";
 import { PicturesField } from "./pictures_field.js";
 import { SkuField } from "./sku_field.js";
@@ -33,6 +34,7 @@ export class Variant {
   isRemoved = false; // Whether saving will remove it.
   mainPicture = null; // The picture that has been chosen to come first.
   hasEarlierStock = false; // Whether its stock dates from before a new option, and is unconfirmed.
+  overwrites = new OverwriteCheck();
   #optionFields = new Map(); // By column.
   #pictures = null;
   #stockAtEdit = null; // The stock when the user began to edit it.
@@ -173,6 +175,10 @@ export class Variant {
     values.name = nameFor(this.item, values.title, named);
     if (this.isNew) this.sku.follow(values.title, options);
     for (const field of this.#fields) field.showValue(values[field.name]);
+    const saved = formValues(this.item);
+    // The stock is sent as a difference, so it overwrites nothing.
+    for (const field of this.#fields)
+      if (field !== this.stock) this.overwrites.track(field, saved[field.name]);
     this.sku.element.hidden = !this.isNew;
     this.group.element.hidden = this.isNew;
     this.stock.element.hidden = !values.track_stock;

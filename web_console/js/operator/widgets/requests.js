@@ -31,6 +31,17 @@ export function attemptAsBusy(button, action, onError) {
   return attempt(action, onError).finally(() => button.removeAttribute("aria-busy"));
 }
 
+/**
+ * Await a read that precedes a write. Its failure must not say that the write may have succeeded.
+ * @type {<T>(read: Promise<T>) => Promise<T>}
+ */
+export function beforeWrite(read) {
+  return read.catch((error) => {
+    if (!error.outcomeUnknown) throw error;
+    throw new ApiError("unavailable", error.message, { requestId: error.requestId });
+  });
+}
+
 /** Numbers a view's requests, so that a late response does not replace a newer one. */
 export class RequestSequence {
   #count = 0;

@@ -1,7 +1,7 @@
 // One statement of withdrawal, as staff see it in the list and on an order's page.
 
 import { NOTE_CHARACTERS_MAX } from "../../../generated/constants.js";
-import { api } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
@@ -88,7 +88,13 @@ function resolve(id, onResolved) {
       }),
     ],
     confirmLabel: "Mark as resolved",
-    send: (body, { key }) => api("POST", `/withdrawals/${id}/resolve`, { body, key }),
+    send: async (body, { key }) => {
+      const resolved = await api("POST", `/withdrawals/${id}/resolve`, { body, key });
+      if (!body.internal_note || body.internal_note === resolved.internal_note) return;
+      onResolved();
+      const problem = `This withdrawal was already resolved by ${resolved.resolved_by}`;
+      throw new ApiError("conflict", `${problem}, so your note was not saved.`);
+    },
     done: () => {
       toast("Withdrawal marked as resolved.");
       onResolved();

@@ -70,7 +70,9 @@ export function reportFailures(/** @type {Failure[]} */ failures) {
     return h("p", {}, link, `: ${error.message}`);
   });
   const dialog = openDialog({
-    title: "Not every addition was cancelled",
+    title: failures.every(({ error }) => error.outcomeUnknown)
+      ? "An addition may not have been cancelled"
+      : "Not every addition was cancelled",
     body: [h("p", { class: "muted" }, "The first order is cancelled. Check these orders:"), rows],
     actions: [h("button", { class: "button", onclick: close }, "Close")],
   });
