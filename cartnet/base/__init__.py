@@ -11,6 +11,8 @@ Read in this order::
     manual.py          lets messages refer to the manual
     docstrings.py      reads the texts of classes and fields, for the API's reference
     timeouts.py        timeouts, sleeps, backoff and concurrency for Deferreds
+    http_failures.py   reads why an HTTP request failed, and when to try again
+    private_networks.py  refuses connections to private addresses
     process_clock.py   a clock that stands still while its process is stalled
     child_process.py   starts child processes with limited memory
     worker_process.py  runs functions in such a child, one call at a time

@@ -28,6 +28,11 @@ def describe_exception(error: BaseException | None) -> str:
     return one_line(f"{type(error).__name__}: {error}".removesuffix(": "))
 
 
+def describe_error(error: BaseException) -> str:
+    """Return the first line of an error's message, or else the name of its class."""
+    return one_line(str(error).partition("\n")[0] or type(error).__name__, 200)
+
+
 def one_line(text: str, characters_max: int = 300) -> str:
     """Escape and truncate untrusted text to one line of printable ASCII."""
     escaped = json.dumps(text[:characters_max])[1:-1].replace("\x7f", "\\u007f")

@@ -25,7 +25,6 @@ Read in this order::
     subscribers.py      creates the configured subscribers
     delivery.py         sends the order feed to one subscriber
     webhook.py          sends an event as a signed POST
-    private_networks.py refuses connections to private addresses
     ping.py             requests the URL of a heartbeat monitor
     document_job.py     mails invoices and credit notes
     owner.py            finds the recipient of the owner's notices

@@ -11,6 +11,7 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
 
 from cartnet.base.errors import ApiError
+from cartnet.base.escapes import describe_error
 from cartnet.base.limits import (
     DELIVERY_RETRY_SECONDS_MAX,
     DELIVERY_RETRY_SECONDS_MIN,
@@ -19,12 +20,7 @@ from cartnet.base.limits import (
 from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.notifications.commands import UpdateSubscriber
-from cartnet.shop.notifications.errors import (
-    DeliveryHeld,
-    SubscriberGone,
-    Undelivered,
-    describe_error,
-)
+from cartnet.shop.notifications.errors import DeliveryHeld, SubscriberGone, Undelivered
 from cartnet.shop.notifications.sending.mail import MailSubscriber
 from cartnet.shop.notifications.sending.mail_queue import MailQueue, event_time
 from cartnet.shop.notifications.tables import SubscriberRow

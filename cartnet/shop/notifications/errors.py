@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from cartnet.base.escapes import one_line
-
 
 class Undelivered(Exception):
     """The subscriber accepts nothing at the moment, so all its events wait.
@@ -39,8 +37,3 @@ class MailRejected(Exception):
     def __init__(self, reason: str, *, permanent: bool) -> None:
         super().__init__(reason)
         self.permanent = permanent
-
-
-def describe_error(error: BaseException) -> str:
-    """Return the first line of an error's message, or else the name of its class."""
-    return one_line(str(error).partition("\n")[0] or type(error).__name__, 200)

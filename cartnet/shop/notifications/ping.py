@@ -13,8 +13,9 @@ from twisted.internet.protocol import Protocol, connectionDone
 from twisted.web.client import Agent, HTTPConnectionPool
 
 import cartnet
-from cartnet.shop.notifications.errors import describe_error
-from cartnet.shop.notifications.webhook import split_credentials, unwrap_error
+from cartnet.base.escapes import describe_error
+from cartnet.base.http_failures import unwrap_error
+from cartnet.shop.notifications.webhook import split_credentials
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime

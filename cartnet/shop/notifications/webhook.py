@@ -6,8 +6,6 @@ import base64
 import hashlib
 import hmac
 import re
-from datetime import UTC
-from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, Any, Final, override
 from urllib.parse import unquote_to_bytes
 
@@ -18,17 +16,12 @@ from twisted.internet.protocol import Protocol
 from twisted.web.client import Agent, HTTPConnectionPool
 
 import cartnet
+from cartnet.base.escapes import describe_error
+from cartnet.base.http_failures import retry_after_seconds, unwrap_error
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
+from cartnet.base.private_networks import PrivateAddress, PublicOnlyReactor
 from cartnet.config.notifications import PREFIX
-from cartnet.shop.notifications.errors import (
-    SubscriberGone,
-    Undelivered,
-    describe_error,
-)
-from cartnet.shop.notifications.private_networks import (
-    PrivateAddress,
-    PublicOnlyReactor,
-)
+from cartnet.shop.notifications.errors import SubscriberGone, Undelivered
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -146,17 +139,6 @@ def split_credentials(url: str) -> tuple[str, dict[bytes | str, bytes | str]]:
     return bare, {"Authorization": b"Basic " + credentials}
 
 
-def retry_after_seconds(header: str, now: float) -> float:
-    """Return the delay in seconds that a Retry-After header gives (RFC 9110), or 0."""
-    if header.isascii() and header.isdigit():
-        return float(header)
-    try:
-        date = parsedate_to_datetime(header)
-    except ValueError, OverflowError:
-        return 0.0
-    return max(0.0, date.replace(tzinfo=date.tzinfo or UTC).timestamp() - now)
-
-
 def signature_headers(
     secret: bytes, name: str, time: float, body: bytes
 ) -> dict[str, str]:
@@ -177,9 +159,3 @@ class _DiscardBody(Protocol):
     def connectionMade(self) -> None:
         assert self.transport is not None
         self.transport.loseConnection()
-
-
-def unwrap_error(error: Exception) -> Exception:
-    """Unwrap the error that Twisted wraps when a request fails part-way."""
-    reasons = getattr(error, "reasons", None)
-    return reasons[0].value if reasons else error

@@ -11,8 +11,8 @@ from urllib.parse import urlsplit
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
+from cartnet.base.private_networks import is_public
 from cartnet.shop.machines.callers import CallerId
-from cartnet.shop.notifications.private_networks import is_public
 from cartnet.shop.webhooks.calls import (
     LIST_WEBHOOKS,
     PUT_WEBHOOK,

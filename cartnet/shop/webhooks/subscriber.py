@@ -12,12 +12,12 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
+from cartnet.base.private_networks import PublicOnlyReactor
 from cartnet.base.timeouts import gather
 from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.api.identity import GET_ACCOUNT
 from cartnet.shop.api.sender import send
 from cartnet.shop.notifications.errors import DeliveryHeld, Undelivered
-from cartnet.shop.notifications.private_networks import PublicOnlyReactor
 from cartnet.shop.notifications.webhook import deliver, signature_headers
 from cartnet.shop.orders.results import CONFIRMATION_RESENT, NOTED, Order
 from cartnet.shop.orders.statuses import status_of

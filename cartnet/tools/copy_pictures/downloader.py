@@ -11,9 +11,9 @@ from urllib.parse import quote, urldefrag, urljoin, urlsplit
 from twisted.web.client import Agent, HTTPConnectionPool
 
 from cartnet.base.escapes import one_line
+from cartnet.base.http_failures import retry_after_seconds
+from cartnet.base.private_networks import PublicOnlyReactor
 from cartnet.base.timeouts import pause
-from cartnet.shop.notifications.private_networks import PublicOnlyReactor
-from cartnet.shop.notifications.webhook import retry_after_seconds
 from cartnet.tools.copy_pictures import http_get
 from cartnet.tools.copy_pictures.http_get import NotCopied, Response, ServerFailure
 

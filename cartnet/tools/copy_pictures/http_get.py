@@ -15,10 +15,10 @@ from twisted.web.http import PotentialDataLoss
 from twisted.web.http_headers import Headers
 
 import cartnet
+from cartnet.base.escapes import describe_error
+from cartnet.base.http_failures import unwrap_error
 from cartnet.base.limits import UPLOADED_PICTURE_BYTES_MAX
-from cartnet.shop.notifications.errors import describe_error
-from cartnet.shop.notifications.private_networks import PrivateAddress
-from cartnet.shop.notifications.webhook import unwrap_error
+from cartnet.base.private_networks import PrivateAddress
 from cartnet.shop.pictures.names import SIGNATURE_BYTES, extension_of
 
 if TYPE_CHECKING:

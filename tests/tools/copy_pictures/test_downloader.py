@@ -14,7 +14,7 @@ from twisted.python.failure import Failure
 from zope.interface import implementer
 
 from cartnet.base.limits import UPLOADED_PICTURE_BYTES_MAX
-from cartnet.shop.notifications.private_networks import is_public
+from cartnet.base.private_networks import is_public
 from cartnet.tools.copy_pictures.downloader import SERVER_FAILURES_MAX, Downloader
 from cartnet.tools.copy_pictures.http_get import NotCopied
 

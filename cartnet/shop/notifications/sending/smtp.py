@@ -19,8 +19,9 @@ from twisted.internet.protocol import Factory, Protocol, connectionDone
 from twisted.internet.ssl import optionsForClientTLS
 from twisted.mail.smtp import DNSNAME
 
+from cartnet.base.escapes import describe_error
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
-from cartnet.shop.notifications.errors import MailRejected, Undelivered, describe_error
+from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.sending.smtp_replies import (
     SmtpReply,
     describe_reply,
