@@ -15,6 +15,7 @@ UTF-8, or in UTF-16 with a byte order mark. A comment is a whole line that start
 
 from __future__ import annotations
 
+import configparser
 import re
 import sys
 from collections.abc import Mapping
@@ -30,7 +31,6 @@ from cartnet.replication.cluster.topology import VACANT
 CONFIGURATION_ERROR_CHARACTERS_MAX: Final = 1_000
 """A configuration error that is longer than this has its middle elided."""
 
-_HEADER: Final = re.compile(r"\[(.+)\]")
 _URL: Final = re.compile(r"https?://[!-~]+")
 
 SECRET_PLACEHOLDER: Final = "(set)"
@@ -270,43 +270,26 @@ class Section:
 
 
 def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
-    """Parse ``[section]`` headers, ``key = value`` lines and continuation lines.
-
-    ``configparser`` accepts the same syntax, but takes quadratic time in the whitespace
-    of a line and in the number of invalid lines.
-    """
-    sections: dict[str, dict[str, list[str]]] = {}
-    section: dict[str, list[str]] | None = None
-    value: list[str] | None = None
-    depth = 0
-    for number, line in enumerate(text.split("\n"), 1):
-        content = line.strip()
-        if not content or content[0] in "#;":
-            value = None
-            continue
-        indent = len(line) - len(line.lstrip())
-        if value is not None and indent > depth:
-            value.append(content)
-            continue
-        value, depth = None, indent
-        header = _HEADER.match(content)
-        key, equals, first = (part.strip() for part in content.partition("="))
-        where = f"{source}: line {number}"
-        if header is not None:
-            if header[1] in sections:
-                name = printable(header[1])
-                raise ConfigurationError(f"{where}: [{name}] appears twice")
-            section = sections[header[1]] = {}
-        elif section is None:
-            raise ConfigurationError(f"{where}: expected a [section] first")
-        elif not (key and equals):
-            raise ConfigurationError(f"{where}: expected [section] or key = value")
-        elif key in section:
-            name = printable(key)
-            raise ConfigurationError(f"{where}: {name} appears twice in its section")
-        else:
-            value = section[key] = [first]
-    return {
-        name: {key: "\n".join(lines) for key, lines in section.items()}
-        for name, section in sections.items()
-    }
+    """Parse ``[section]`` headers, ``key = value`` lines and continuation lines."""
+    parser = configparser.ConfigParser(
+        delimiters=("=",),
+        interpolation=None,
+        empty_lines_in_values=False,
+        default_section="",  # No header can have this name.
+    )
+    parser.optionxform = str  # type: ignore[assignment,method-assign] # keeps the case
+    # The library's errors quote the line, which may hold a secret, so none is chained.
+    try:
+        parser.read_string(text)
+    except configparser.DuplicateSectionError as error:
+        line, problem = error.lineno, f"[{printable(error.section)}] appears twice"
+    except configparser.DuplicateOptionError as error:
+        line = error.lineno
+        problem = f"{printable(error.option) or '='} appears twice in its section"
+    except configparser.MissingSectionHeaderError as error:
+        line, problem = error.lineno, "expected a [section] first"
+    except configparser.ParsingError as error:
+        line, problem = error.errors[0][0], "expected [section] or key = value"
+    else:
+        return {name: dict(parser[name]) for name in parser.sections()}
+    raise ConfigurationError(f"{source}: line {line}: {problem}")

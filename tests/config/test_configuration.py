@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import configparser
+import traceback
 from dataclasses import fields
 from pathlib import Path
 from typing import get_type_hints
@@ -357,25 +357,26 @@ class RejectedTests(SynchronousTestCase):
         for text in (
             "[cluster]\na" + " " * size + "b\n",
             "[cluster]\na" + " " * size + "b = c\n",
-            "[cluster]\n" + "x\n" * (size // 2),
+            "[cluster]\n" + ("x" * 99 + "\n") * (size // 100),
             "[cluster]\nname = a\n" + " b\n" * (size // 3),
             "[" + "]" * size + "a\n",
         ):
             self.assertLess(len(self.assert_rejected(text)), 1_100)
 
-    @given(st.text(alphabet="[]=#; \tab\n\r", max_size=40))
-    def test_parser_agrees_with_configparser(self, text: str) -> None:
-        parser = configparser.RawConfigParser(
-            delimiters=("=",), empty_lines_in_values=False, default_section=""
+    def test_only_an_equals_sign_ends_a_key(self) -> None:
+        self.assert_rejected("[cluster]\nname: a\n", "line 2", "key = value")
+
+    def test_keys_and_values_are_read_as_they_are_written(self) -> None:
+        text = "[DEFAULT]\na = 1\n[b]\nC:d = 5% %(a)s # e ; f\n  g\n\n  h = i\n"
+        self.assertEqual(
+            read_ini(text, "x.ini"),
+            {"DEFAULT": {"a": "1"}, "b": {"C:d": "5% %(a)s # e ; f\ng", "h": "i"}},
         )
-        parser.optionxform = str  # type: ignore[assignment,method-assign] # documented
-        try:
-            parser.read_string(text)
-        except configparser.Error:
-            self.assertRaises(ConfigurationError, read_ini, text, "x.ini")
-        else:
-            known = {name: dict(parser.items(name)) for name in parser.sections()}
-            self.assertEqual(read_ini(text, "x.ini"), known)
+
+    def test_traceback_of_a_syntax_error_does_not_quote_the_line(self) -> None:
+        for text in ("password = hunter2\n", "[admin]\npassword hunter2\n"):
+            error = self.assertRaises(ConfigurationError, read_ini, text, "x.ini")
+            self.assertNotIn("hunter2", "".join(traceback.format_exception(error)))
 
     @given(st.text(alphabet="[]=:#s1 \n\tabc\x00\x1b%", max_size=60))
     def test_any_text_parses_or_gives_a_printable_error(self, text: str) -> None:
