@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final, Literal
 
+from werkzeug.sansio.http import parse_cookie
+
 from cartnet.base.limits import SESSION_CHARACTERS_MAX
 from cartnet.replication.cluster.address import is_loopback
 
@@ -51,8 +53,5 @@ def session_from_cookies(
     cookies: str | None, cookie: Cookie = "session", *, secure: bool
 ) -> str | None:
     """Extract a session token from a ``Cookie`` header, checking only its syntax."""
-    for each in (cookies or "").split(";"):
-        name, _, value = each.strip().partition("=")
-        if name == cookie_name(cookie, secure=secure):
-            return value if TOKEN.fullmatch(value) else None
-    return None
+    value = parse_cookie(cookies).get(cookie_name(cookie, secure=secure), "")
+    return value if TOKEN.fullmatch(value) else None

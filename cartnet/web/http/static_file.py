@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import gzip
-import re
 from dataclasses import dataclass
 from functools import lru_cache
 from hashlib import sha256
 from pathlib import Path
 from typing import Final
+
+from werkzeug.http import parse_accept_header, parse_etags
 
 _COMPRESSED_TYPES: Final = {
     ".avif": "image/avif",
@@ -36,7 +37,6 @@ TYPES: Final = {
 }
 
 REVALIDATE: Final = "no-cache"
-_GZIP_REFUSED: Final = re.compile(r";\s*q=0(\.0*)?$")
 
 
 @dataclass(frozen=True)
@@ -78,9 +78,10 @@ class StaticFile:
         self, accept_encoding: str, if_none_match: str
     ) -> tuple[int, dict[str, str], bytes]:
         """Return the status, headers and body for a request with these headers."""
-        zipped = self.zipped if _accepts_gzip(accept_encoding) else None
-        tag = f'"{self.etag}"' if zipped is None else f'"{self.etag}-gzip"'
-        headers = {**self.headers, "ETag": tag}
+        # No client sends a longer list, and one of 8 KiB can take 7 ms to parse.
+        zipped = self.zipped if _accepts_gzip(accept_encoding[:256]) else None
+        tag = self.etag if zipped is None else f"{self.etag}-gzip"
+        headers = {**self.headers, "ETag": f'"{tag}"'}
         if if_none_match and _lists_tag(if_none_match, tag):
             return 304, headers, b""
         if zipped is None:
@@ -88,15 +89,12 @@ class StaticFile:
         return 200, {**headers, "Content-Encoding": "gzip"}, zipped
 
 
+@lru_cache(128)
 def _lists_tag(if_none_match: str, tag: str) -> bool:
-    tags = [each.strip().removeprefix("W/") for each in if_none_match.split(",")]
-    return tag in tags or "*" in tags
+    """Return whether a header lists a tag, which is given without quotation marks."""
+    return parse_etags(if_none_match).contains_weak(tag)
 
 
 @lru_cache(16)
 def _accepts_gzip(accept_encoding: str) -> bool:
-    for each in accept_encoding.split(","):
-        name = each.partition(";")[0].strip().lower()
-        if name in ("gzip", "*"):
-            return _GZIP_REFUSED.search(each.strip()) is None
-    return False
+    return parse_accept_header(accept_encoding).quality("gzip") > 0

@@ -71,6 +71,16 @@ class BrowserTests(SynchronousTestCase):
         self.assertEqual(session_from_cookies(cookies, secure=True), "s1.secure")
         self.assertEqual(session_from_cookies("cartnet_session=x", secure=True), None)
 
+    def test_other_cookies_neither_hide_nor_replace_the_session(self) -> None:
+        """Other programs on the shop's domain set cookies with any syntax."""
+        for cookies in (
+            'consent={"ads":false,"at":"1 May"}; cartnet_session=own',
+            'a="b; cartnet_session=own',
+            "a=b cartnet_session=other; cartnet_session=own",
+            "cartnet_session=own; cartnet_session=other",
+        ):
+            self.assertEqual(session_from_cookies(cookies, secure=False), "own")
+
     def test_no_session(self) -> None:
         """A missing, empty, overlong or malformed cookie yields no session."""
         name = cookie_name(secure=False)

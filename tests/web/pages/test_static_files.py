@@ -139,13 +139,13 @@ class ServedTests(SynchronousTestCase):
         """Clients that accept gzip get it, with a separate ETag."""
         path = f"/static/{self.version}/js/a.js"
         plain = self.request("GET", path)
-        for accept in ("gzip", "br, gzip;q=0.5", "*"):
+        for accept in ("gzip", "br, gzip;q=0.5", "*", "*;q=0, gzip", "GZIP"):
             zipped = self.request("GET", path, Accept_Encoding=accept)
             self.assertEqual(zipped.headers["content-encoding"], "gzip")
             self.assertEqual(gzip.decompress(zipped.body), plain.body)
             self.assertNotEqual(zipped.headers["etag"], plain.headers["etag"])
             self.assertEqual(zipped.headers["vary"], "Accept-Encoding")
-        for accept in ("", "br", "gzip;q=0", "identity"):
+        for accept in ("", "br", "gzip;q=0", "gzip;Q=0", "*, gzip;q=0", "identity"):
             response = self.request("GET", path, Accept_Encoding=accept)
             self.assertNotIn("content-encoding", response.headers, accept)
 
