@@ -28,4 +28,6 @@ Read in this order::
     routes.py         forwards a checkout from a balancer
     closing_routes.py  creates trial links, and guards an order's move to the cart
     failures.py       notices when a step of a purchase keeps failing
+    stock_corrections.py  helpers for the rules that correct the stock after a restore
+    reconcile.py      those rules for allocations and pending checkouts
 """

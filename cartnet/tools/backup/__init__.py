@@ -12,9 +12,7 @@ The shared steps, in reading order::
     database.py        reads and writes a shop in PostgreSQL
     taken_names.py     settles the usernames that two shards have held
     target_shards.py   adapts a copy to the target's shards
-    pending_orders.py  finishes the checkouts, swaps and restocks in a copy
-    allocations.py     corrects the stock allocations in a copy
-    order_changes.py   corrects the stock that swaps and exchanges have moved
+    pending_orders.py  runs the features' rules that settle a copy's orders and stock
     order_numbers.py   finds the highest order number in the data that is dropped
     reconcile.py       makes the groups agree after data was lost
 

@@ -16,6 +16,7 @@ from cartnet.ops.backups.archive import open_backup
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.stock_corrections import describe_lines
 from cartnet.shop.checkout.tables import RestockRow
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.responses import decode_entry
@@ -27,7 +28,6 @@ from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.refunds import history, restocks
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.withdrawals.tables import WithdrawalRow
-from cartnet.tools.backup.allocations import describe_lines
 from cartnet.tools.backup.dropped_report import Loss
 
 if TYPE_CHECKING:

@@ -4,16 +4,8 @@ A restored or recovered group may lack data that other groups refer to. The shar
 then authoritative, because they hold the customers' data. The inventory and the
 username-to-shard directory are adjusted to match the shards.
 
-- Stock that is allocated to an order that no shard has goes back into stock.
-- An order, or a refund's restock, that the inventory lacks is applied to the stock.
-- A cancellation that the inventory lacks is restocked, if it restocked the first time.
-- If a shard lacks a restocked refund, its units are taken from stock again.
-- If a shard lacks a restocked cancellation, the order is cancelled again. An order that
-  was paid through Stripe or partly refunded instead takes its units again.
-- A swap, or an exchange's restock, is undone or applied to match the shard.
-- The uses of discount codes are recounted. A lost code keeps only that count.
-
-Stock that is too short for a correction becomes 0.
+The rules for the stock are beside their features: see
+:mod:`cartnet.shop.checkout.stock_corrections`.
 """
 
 from __future__ import annotations
@@ -39,37 +31,25 @@ from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.books import series
 from cartnet.shop.catalogue.tables import ReloadRow
-from cartnet.shop.checkout.tables import AllocationRow, RestockRow, ShardProgressRow
+from cartnet.shop.checkout import reconcile as checkouts
+from cartnet.shop.checkout.stock_corrections import Withdrawal, shard_id_of
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import (
-    HoldRow,
     InventoryCountersRow,
-    OrderEventRow,
-    OrderRow,
 )
+from cartnet.shop.refunds import reconcile as refunds
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.tables import SettingsRow
 from cartnet.shop.staff_orders.machine import BeginStaffOrder
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
-from cartnet.tools.backup.allocations import (
-    Withdrawal,
-    describe,
-    is_restocked_in_full,
-    reallocate,
-    undo_allocation,
-)
-from cartnet.tools.backup.pending_orders import (
-    rebuild_counters,
-    settle_orders,
-    shard_id_of,
-)
+from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable
 
     from cartnet.config.shop import Terms
     from cartnet.shop.machines.restore_reviews import RestoreReviewRow
@@ -305,56 +285,7 @@ def _reconcile_orders(
     withdrawals: list[Withdrawal] = []
     for shard in shards:
         shard_id = shard_id_of(shard)
-        # Consider only allocations up to the log index of the shard's copy. Later ones
-        # belong to orders placed during the backup, which do not count as lost.
-        allocated = inventory.column(
-            "SELECT order_index FROM takings WHERE group_id = ? AND order_index <= ?",
-            shard_id,
-            shard.index,
-        )
-        for index in sorted(allocated - shard.column("SELECT log_index FROM orders")):
-            allocation = inventory.objects.get(AllocationRow, (shard_id, index))
-            assert allocation is not None, "the query just returned this allocation"
-            undo_allocation(inventory, allocation)
-            notes.append(f"{describe(allocation)} is lost: its items are back in stock")
-        placed = "SELECT log_index FROM orders WHERE placed_at IS NOT NULL"
-        for index in sorted(shard.column(placed) - allocated):
-            order = shard.objects.get(OrderRow, index)
-            assert order is not None, "the query just returned this order"
-            withdrawals.append(reallocate(inventory, shard, shard_id, order))
-        notes += _repeat_lost_restocks(shard, shard_id, inventory)
+        notes += checkouts.undo_lost_orders(shard, shard_id, inventory)
+        withdrawals += checkouts.repeat_lost_allocations(shard, shard_id, inventory)
+        notes += refunds.repeat_lost_restocks(shard, shard_id, inventory)
     return notes, withdrawals
-
-
-def _repeat_lost_restocks(
-    shard: GroupCopy, shard_id: str, inventory: GroupCopy
-) -> Iterator[str]:
-    """Restock the cancelled orders whose restock the inventory's copy lacks.
-
-    Before format version 15, the shard did not record whether staff had restocked. Such
-    a cancellation only gets a note, and only if it is newer than the inventory's copy.
-    """
-    progress = inventory.objects.get(ShardProgressRow, shard_id)
-    last_known = progress.events if progress else 0
-    cancellations = "what = 'cancelled' ORDER BY number"
-    for event in shard.objects.select(OrderEventRow, cancellations):
-        key = shard_id, event.order_index
-        order = shard.objects.get(OrderRow, event.order_index)
-        allocation = inventory.objects.get(AllocationRow, key)
-        if (
-            order is None
-            or allocation is None
-            or inventory.objects.get(RestockRow, key) is not None
-            or (order.return_plan is None and event.number <= last_known)
-            or not is_restocked_in_full(shard, order)
-            or shard.objects.get(HoldRow, order.log_index) is not None
-        ):
-            continue
-        if order.return_plan is not None or event.by in (None, order.username):
-            shard.objects.put(HoldRow(order.log_index, 0))  # Its restock is due again.
-            yield f"{describe(allocation)} has a cancellation: it is restocked again"
-        else:
-            yield (
-                f"{describe(allocation)} may have lost its restock: add its items to"
-                " the stock, unless it was cancelled without restocking"
-            )

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
 from random import Random
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
@@ -19,17 +18,22 @@ from cartnet.shop.books.commands import (
 )
 from cartnet.shop.books.results import Letterhead
 from cartnet.shop.books.tables import LedgerRow
+from cartnet.shop.checkout.stock_corrections import shard_id_of
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.results import Issuer
 from cartnet.shop.documents.tables import BooksRow
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.tools.backup.pending_orders import settle_orders, shard_id_of
+from cartnet.tools.backup.pending_orders import settle_orders
 from cartnet.tools.backup.reconcile import after_recovery, after_restore
-from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from tests.shop.log_fixture import START
 from tests.tools.backup.history import History
 from tests.verification.offline.trade import TERMS
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 pytestmark = pytest.mark.standard
 

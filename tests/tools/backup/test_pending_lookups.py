@@ -9,13 +9,13 @@ from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.checkout.reconcile import reallocate
 from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.discounts.tables import CodeUseRow
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates, SwitchTaxTable
-from cartnet.tools.backup.allocations import reallocate
 from cartnet.tools.backup.pending_orders import settle_orders
 from tests.tools.backup.history import USERS, History
 from tests.verification.offline.trade import TERMS

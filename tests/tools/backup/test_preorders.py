@@ -7,8 +7,8 @@ import pytest
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
+from cartnet.shop.checkout.reconcile import reallocate
 from cartnet.shop.orders import rules as orders
-from cartnet.tools.backup import allocations
 from cartnet.tools.backup.pending_orders import settle_orders
 from tests.shop.preorders.workshop import DATE
 from tests.tools.backup.history import History
@@ -37,7 +37,7 @@ def test_order_still_waits(state):
         shard = shop.groups["s1"]
         if state == "allocation lost":
             row = orders.by_id(shard.objects, begun.order)
-            allocations.reallocate(shop.inventory, shard, "id-of-s1", row)
+            reallocate(shop.inventory, shard, "id-of-s1", row)
         settle_orders(shop, TERMS)
         [line] = orders.find(shard.objects, None, begun.order).lines
         assert (line.waiting, line.texts[0].text) == (True, "Ann")

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Callable, Mapping
 from contextlib import closing
-from pathlib import Path
 from random import Random
-from typing import Any
+from typing import TYPE_CHECKING, Any
+lazy from pathlib import Path
 
 import pytest
 
@@ -16,6 +15,7 @@ from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.replication.objects import group as groups
 from cartnet.shop.checkout.results import RestockBegun
+from cartnet.shop.checkout.stock_corrections import shard_id_of
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.payments.commands import RecordUnmatchedPayment
@@ -24,10 +24,8 @@ from cartnet.shop.refunds.commands import UpdateRefund
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.settings import rules as settings
 from cartnet.tools.backup import backup
-from cartnet.tools.backup.pending_orders import shard_id_of
 from cartnet.tools.backup.reconcile import after_recovery
 from cartnet.tools.backup.restore import restore
-from cartnet.tools.backup.working_copy import ShopCopy
 from cartnet.verification.offline import check
 from tests.replication.storage.doubles import sqlite
 from tests.shop.log_fixture import START
@@ -42,6 +40,10 @@ from tests.tools.backup.reconciliation import (
 )
 from tests.verification.offline.cluster_files import topology
 from tests.verification.offline.trade import write_trade_files
+lazy from cartnet.tools.backup.working_copy import ShopCopy
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
 
 
 def refunds(shop: ShopCopy) -> set[tuple[Any, ...]]:
