@@ -3,6 +3,7 @@
 - Stock that is allocated to an order that no shard has goes back into stock.
 - An order that the inventory lacks is allocated again.
 - The uses of discount codes are recounted. A lost code keeps only that count.
+- An order that has its code again uses up that code for its email address.
 - A pending checkout is finished with the inventory's decision.
 
 See :mod:`cartnet.shop.checkout.stock_corrections`.
@@ -41,7 +42,9 @@ from cartnet.shop.checkout.tables import (
     StockSwapRow,
 )
 from cartnet.shop.checkout.units import units_of
-from cartnet.shop.discounts.tables import DiscountRow
+from cartnet.shop.discounts import once
+from cartnet.shop.discounts.tables import CodeUseRow, DiscountRow
+from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.swap_history.reads import done_swaps, first_lines
 from cartnet.shop.orders.tables import OrderRow
@@ -49,7 +52,7 @@ from cartnet.shop.refunds.reconcile import is_restocked_in_full
 from cartnet.shop.swaps.reconcile import record_swap
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
     from cartnet.config.shop import Terms
     from cartnet.shop.checkout.stock_corrections import WorkingCopy
@@ -140,7 +143,7 @@ def reallocate(
         note = f"{describe(allocation)} is cancelled: its items stay in stock"
         return Withdrawal(Counter(), note)
     note = f"{describe(allocation)} is kept: its items are taken from stock again"
-    return Withdrawal(units_of(allocation), note)
+    return Withdrawal(units_of(allocation), note, order)
 
 
 def _allocation_for(
@@ -198,6 +201,23 @@ def recount_codes(inventory: WorkingCopy) -> list[str]:
         f"the discount code {code} is lost: create it again if it is still needed"
         for code in lost
     ]
+
+
+def repeat_code_uses(inventory: WorkingCopy, withdrawals: Iterable[Withdrawal]) -> None:
+    """Record the uses of once-only codes by the orders that have their code again.
+
+    Call this after all restocks, because they give uses back. Other orders are left
+    alone: one from before its code became once-only rightly has no use.
+    """
+    objects = inventory.objects
+    for order in filter(None, (each.code_user for each in withdrawals)):
+        key = order.order_id.rpartition("-")[0], order.log_index
+        code = allocation_of(inventory, key).discount_code
+        if code is None or (salt := once.salt_of(objects, code)) is None:
+            continue
+        digest = once.describe_use(salt, contacts.buyer_email(order.contact)).digest
+        if digest and objects.get(CodeUseRow, digest) is None:
+            objects.add(CodeUseRow(digest, code, *key))
 
 
 def finish_checkouts(

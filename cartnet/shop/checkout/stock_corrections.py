@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.checkout.commands import RequestedLine
+    from cartnet.shop.orders.tables import OrderRow
     from cartnet.shop.refunds.results import RefundedLine
 
 OF_ORDER: Final = "group_id = ? AND order_index = ?"
@@ -55,10 +56,14 @@ class WorkingCopy(Protocol):
 
 
 class Withdrawal(NamedTuple):
-    """Units that have to be taken from stock, with the reason to show to the user."""
+    """Units that have to be taken from stock, with the reason to show to the user.
+
+    :ivar code_user: the order, if the correction has given it its discount code again.
+    """
 
     units: Counter[str]
     note: str
+    code_user: OrderRow | None = None
 
 
 def withdraw(inventory: WorkingCopy, withdrawal: Withdrawal) -> str:

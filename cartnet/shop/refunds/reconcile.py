@@ -97,7 +97,7 @@ def undo_lost_restocks(
         PartialRestockRow, "group_id = ? ORDER BY order_index, refund", shard_id
     ):
         if (restock.order_index, restock.refund) not in known:
-            yield _undo_restock(inventory, restock)
+            yield _undo_restock(shard, inventory, restock)
     restocked_in_part = {index for index, _ in known}
     for index in sorted(_restocked_in_full(inventory, shard_id)):
         order = shard.objects.get(OrderRow, index)
@@ -108,11 +108,11 @@ def undo_lost_restocks(
         ):
             whole = objects.get(RestockRow, (shard_id, index))
             assert whole is not None, "the query just returned this restock"
-            yield _undo_restock(inventory, whole)
+            yield _undo_restock(shard, inventory, whole)
 
 
 def _undo_restock(
-    inventory: WorkingCopy, restock: RestockRow | PartialRestockRow
+    shard: WorkingCopy, inventory: WorkingCopy, restock: RestockRow | PartialRestockRow
 ) -> Withdrawal:
     """Delete a restock that the order's shard has no record of.
 
@@ -133,11 +133,13 @@ def _undo_restock(
         restocked_units = allocation.restocked_units - units.total()
         allocation = replace(allocation, restocked_units=restocked_units)
     objects.remove(restock)
+    order = shard.objects.get(OrderRow, restock.order_index)
     objects.put(replace(allocation, discount_code=code_of(allocation.breakdown)))
     return Withdrawal(
         units,
         f"{describe(allocation)} has lost {lost}: those items are taken from stock"
         " again; check whether the customer was already refunded",
+        code_user=order if allocation.discount_code is None else None,
     )
 
 

@@ -65,6 +65,7 @@ def settle_orders(
         restock_notes += refunds.finish_restocks(shard, shard_id, inventory)
     notes = [withdraw(inventory, each) for each in withdrawals]
     notes += restock_notes + checkouts.recount_codes(inventory)
+    checkouts.repeat_code_uses(inventory, withdrawals)
     # Checkouts come last, so that they find the corrected stock and code counts.
     for shard_id, shard in ids.items():
         checkouts.finish_checkouts(shard, shard_id, inventory, terms)
