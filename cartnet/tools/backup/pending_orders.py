@@ -20,6 +20,7 @@ from cartnet.shop.checkout.tables import (
     RejectedAllocationRow,
     ShardProgressRow,
 )
+from cartnet.shop.kept_orders.reconcile import link_accounts
 from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders import rules as orders
@@ -48,6 +49,8 @@ def settle_orders(
 ) -> list[str]:
     """Make the shards and the inventory agree on all orders and on the order feed.
 
+    Accounts also learn of all their orders on other shards.
+
     :param terms: the shop's terms of sale, for orders that are not yet decided.
     :param withdrawals: the units to take out of stock because of corrections that the
         caller has already made to the copy.
@@ -73,6 +76,7 @@ def settle_orders(
         swaps.finish_swaps(shard, shard_id, inventory)
         notes += refunds.cancel_restocked_orders(shard, shard_id, inventory)
         _resolve_matched_payments(shard, inventory)
+    link_accounts({shard.group.name: shard.objects for shard in shop.shards})
     # Delete the rejected allocations. They are stored only to answer retries, and no
     # checkout is left to retry.
     for rejection in inventory.objects.select(RejectedAllocationRow, "TRUE"):

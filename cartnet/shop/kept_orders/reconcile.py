@@ -1,0 +1,46 @@
+"""Links the accounts of a restored or copied shop to their orders on other shards.
+
+An account's shard may have been copied before the account kept an order, and the
+order's shard afterwards. The account would then not list that order, and its deletion
+would leave the order's personal data behind.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.shop.accounts import other_shards
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.orders.tables import OrderRow
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.replication.objects.tables import Tables
+
+
+def link_accounts(shards: Mapping[str, Tables]) -> None:
+    """Record in each account every shard on which its alias has orders.
+
+    :param shards: the tables of all shards, by the shard's name.
+    """
+    shards_of_alias = defaultdict[str, set[str]](set)
+    pattern = f"{other_shards.ALIAS_PREFIX}%"
+    for name, tables in shards.items():
+        for order in tables.select(OrderRow, "username LIKE ?", pattern):
+            shards_of_alias[order.username].add(name)
+    if not shards_of_alias:
+        return
+    for tables in shards.values():
+        if versions.ACCOUNTS_ORDERS.is_available(group.version(tables)):
+            for account in tables.select(AccountRow, "TRUE"):
+                _link(tables, account, shards_of_alias[other_shards.alias_of(account)])
+
+
+def _link(tables: Tables, account: AccountRow, shards: set[str]) -> None:
+    for name in shards.difference(other_shards.names_of(account)):
+        account = other_shards.with_shard(account, name)
+        tables.put(account)
