@@ -16,6 +16,7 @@ from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
+    from pathlib import Path
 
     from cartnet.config.configuration import Configuration
 
@@ -83,14 +84,39 @@ class OperatorPassword:
         try:
             return await send(self.arguments)
         except ApiError as error:
-            if not needs_code(error):
+            if error.details.get("reason") != "code_required":
                 raise
         return await send(self.fetch_arguments_with_code())
 
 
-def needs_code(error: ApiError) -> bool:
-    """Return whether a login failed only because it had no code."""
-    return error.details.get("reason") == "code_required"
+def operator_password(
+    given: Path | None, configuration: Configuration, url: str | None
+) -> OperatorPassword:
+    """Return the password of the ``operator`` account.
+
+    It is read from the file ``given``, if there is one. Otherwise it comes from the
+    configuration or, failing that, from the password file that the shop generated.
+
+    :param url: the value of ``--url``, if the command was given one.
+    """
+    if given is None and configuration.operator_password is not None:
+        return OperatorPassword(configuration.operator_password, configuration, url)
+    path = given or configuration.operator_password_file
+    try:
+        return OperatorPassword(path.read_text("utf-8-sig").strip(), configuration, url)
+    except (OSError, UnicodeDecodeError) as error:
+        reason = error.strerror if isinstance(error, OSError) else "expected UTF-8"
+        hint = ""
+        if given is None and isinstance(error, FileNotFoundError):
+            hint = (
+                " has the shop started, and is this its folder? The file is created on "
+                "one host at the first start, and no backup has it: cartnet ctl "
+                "reset-operator-password creates a new password;"
+            )
+        raise ToolError(
+            f"cannot read the operator's password from {path}: {reason};{hint}"
+            " use --password-file to name another file"
+        ) from None
 
 
 def _is_own_url(configuration: Configuration, url: str) -> bool:

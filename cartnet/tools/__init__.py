@@ -13,7 +13,6 @@ Read in this order::
     translations.py        cartnet translations
     simulate.py            cartnet simulate
     catalogue.py           cartnet import-catalog and export-catalog
-    catalogue_upload.py    uploads a catalogue to the inventory
     sample.py              cartnet sample
     operator_client.py     calls the shop as its operator, with retries
     line_client.py         connects the operator client to a balancer

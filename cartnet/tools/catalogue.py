@@ -5,19 +5,29 @@ from __future__ import annotations
 import shutil
 import sys
 import tempfile
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from datetime import datetime
 from os import urandom  # noqa: TID251 (commands use the real system)
-from typing import IO, TYPE_CHECKING, Final
+from typing import IO, TYPE_CHECKING, Any, Final, override
 from zoneinfo import ZoneInfo
+
+import msgspec
+from twisted.internet.threads import deferToThread
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.fields.options import with_layout
-from cartnet.importer.importer import Progress, list_items_after, read_plan
+from cartnet.importer.importer import (
+    STOCK_IN_DOUBT,
+    Importer,
+    ImportResult,
+    Progress,
+    list_items_after,
+    read_plan,
+)
 from cartnet.importer.plan.comparison import SIMILAR_ID
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.plan.report import (
@@ -30,63 +40,86 @@ from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.writer import CsvExport
 from cartnet.ops.errors import ToolError
 from cartnet.shop.api.calls import GET_SHOP_ID
-from cartnet.tools.catalogue_upload import (
-    CatalogueUpload,
+from cartnet.shop.assembly.shop_info import GET_SHOP
+from cartnet.shop.catalogue.calls import GET_ITEMS
+from cartnet.tools.line_client import LineTransport
+from cartnet.tools.operator_client import (
+    OperatorClient,
     call_directly,
-    fetch_locale,
-    probe_currency,
+    run_as_operator,
     run_blocking,
 )
-from cartnet.tools.operator_client import OperatorClient, run_as_operator
 from cartnet.tools.progress import show, warn
 from cartnet.web.files.plan_runners import PlanHost
 
 if TYPE_CHECKING:
     from argparse import Namespace
-    from collections.abc import Callable, Iterator
+    from collections.abc import Awaitable, Callable, Iterator
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
+    from cartnet.importer.plan.comparison import Summary
+    from cartnet.shop.catalogue.results import Imported
 
 _WORKBOOK_SUFFIXES: Final = (".xlsx", ".xlsm", ".xlsb", ".xls", ".ods", ".numbers")
+
+
+class _Locale(msgspec.Struct, frozen=True):
+    """The fields of the ``get_shop`` response that affect how a file is read."""
+
+    currency: str | None = None
+    decimals: int = 2
+    timezone: str = "UTC"
+
+
+class _ItemResponse(msgspec.Struct):
+    revision: int
 
 
 class CatalogueFile:
     """A catalogue file to import. Its prices are read in the shop's currency."""
 
-    def __init__(self, path: Path, options: ImportOptions) -> None:
+    def __init__(
+        self,
+        path: Path,
+        options: ImportOptions,
+        in_thread: Callable[..., Awaitable[Any]],
+    ) -> None:
         """Open the file.
 
+        :param in_thread: runs a blocking function.
         :raises ToolError: if that fails.
         """
         self._path = path
         self._options = options
+        self._in_thread = in_thread
         self._plan: PlanHost | None = None
-        self._currency: Currency | None = None
+        self._locale: _Locale | None = None
         try:
             self._file = _open_seekable(path)
         except OSError as error:
             raise ToolError(f"{path}: {error.strerror or error}") from None
 
-    def read(
-        self, currency: Currency, timezone: str, progress: Callable[[Progress], object]
+    async def read(
+        self, locale: _Locale, progress: Callable[[Progress], object]
     ) -> PlanHost:
         """Read the file for a shop's currency and time zone, and cache the result.
 
         :raises ToolError: if the file has errors.
         """
         if self._plan is not None:
-            if (currency, timezone) == (self._currency, self._options.timezone):
+            if locale == self._locale:
                 return self._plan
             self._plan.close()
-        self._currency = None
-        self._options = replace(self._options, timezone=timezone)
-        today = datetime.now(ZoneInfo(timezone)).date()
-        plan = PlanHost(self._file, self._options, currency, today, call_directly)
+        self._locale = None
+        options = replace(self._options, timezone=locale.timezone)
+        currency = Currency(locale.currency, locale.decimals)
+        today = datetime.now(ZoneInfo(locale.timezone)).date()
+        plan = PlanHost(self._file, options, currency, today, self._in_thread)
         self._plan = plan
         try:
-            run_blocking(read_plan(plan, progress))
-            report = run_blocking(plan.run(ImportPlan.report, str(self._path)))
+            await read_plan(plan, progress)
+            report = await plan.run(ImportPlan.report, str(self._path))
             # Report errors now only if the file has both a name and a price column.
             # Otherwise the missing column may be their real cause, and that depends on
             # which items the shop already has.
@@ -94,13 +127,51 @@ class CatalogueFile:
                 _raise_errors(report)
         except UnreadableFile as error:
             raise ToolError(f"{self._path}: {error}") from None
-        self._currency = currency
+        self._locale = locale
         return plan
 
     def close(self) -> None:
         if self._plan is not None:
             self._plan.close()
         self._file.close()
+
+
+class CatalogueUpload(Importer):
+    """One run of ``cartnet import-catalog``."""
+
+    async def import_file(
+        self, name: str, *, replace: bool, dry_run: bool
+    ) -> ImportResult:
+        """Import the catalogue file, which has already been read into the import plan.
+
+        :raises ToolError: if the import fails.
+        """
+        # Every error message ends with this, so that the operator knows what changed.
+        state = "nothing was imported"
+        try:
+            return await self.run(name, replace=replace, dry_run=dry_run)
+        except UnreadableFile as error:
+            raise ToolError(f"{name}: {error}; {state}") from None
+        except ApiError as error:
+            if self.is_adding_stock:
+                raise ToolError(error.message) from None
+            raise ToolError(f"{error.message.rstrip('.')}; {state}") from None
+        except OSError as error:
+            if self.is_adding_stock:
+                raise ToolError(f"{error}. {STOCK_IN_DOUBT}.") from None
+            if self.is_committing:
+                state = "the import may or may not have happened: run it again"
+            raise ToolError(f"{error}; {state}") from None
+
+    @override
+    async def _run_job(self, summary: Summary) -> Imported:
+        counts, revision = await super()._run_job(summary), 0
+        # An import job does not report the catalogue's revision. Get it from get_items,
+        # which reports it whichever id is looked up.
+        with suppress(ApiError, OSError):
+            lookup = GET_ITEMS(ids=("A",)).decoded_as(_ItemResponse)
+            revision = (await self._send(lookup)).revision
+        return msgspec.structs.replace(counts, revision=revision)
 
 
 def _open_seekable(path: Path) -> IO[bytes]:
@@ -164,34 +235,48 @@ def import_catalogue(parsed: Namespace, configuration: Configuration) -> list[st
             print("cartnet: waiting for an earlier import to finish", file=sys.stderr)
         show(describe_progress(progress))
 
-    def upload(client: OperatorClient) -> list[str]:
+    async def upload(client: OperatorClient) -> list[str]:
         def progress(progress: Progress) -> None:
             client.check_interrupt()
             show_progress(progress)
 
         try:
-            currency, timezone = fetch_locale(client)
+            locale = await client.send(GET_SHOP().decoded_as(_Locale))
         except (ApiError, OSError) as error:
             raise ToolError(f"{error}; nothing was imported") from None
-        plan = file.read(currency, timezone, progress)
-        return _import(
+        plan = await file.read(locale, progress)
+        return await _import(
             parsed, CatalogueUpload(client, plan, urandom(8).hex(), progress)
         )
 
-    with closing(CatalogueFile(parsed.file, options)) as file:
-        if parsed.url is None and configuration.shop.decimals is not None:
-            # Report errors in the file without waiting for the shop. The exception is a
-            # shop whose saved settings have another currency than cartnet.ini, because
-            # reading prices in the wrong currency may have caused the errors.
-            configured = Currency(
-                configuration.shop.currency, configuration.shop.decimals
-            )
-            try:
-                file.read(configured, configuration.shop.timezone, show_progress)
-            except ToolError:
-                if probe_currency(configuration) in (None, configured):
-                    raise
+    # Only --url needs a reactor, which must stay free to notice Ctrl-C.
+    in_thread = call_directly if parsed.url is None else deferToThread
+    with closing(CatalogueFile(parsed.file, options, in_thread)) as file:
+        if parsed.url is None and (locale := _probe_locale(configuration)):
+            # Report errors in the file without waiting for the shop, or logging in.
+            run_blocking(file.read(locale, show_progress))
         return run_as_operator(configuration, parsed.url, parsed.password_file, upload)
+
+
+def _probe_locale(configuration: Configuration) -> _Locale | None:
+    """Ask each balancer once for the shop's locale, or else read it from cartnet.ini.
+
+    The shop's saved settings override that file. If the locale turns out to be wrong,
+    the catalogue must be read again.
+    """
+    call = GET_SHOP().decoded_as(_Locale)
+    timeout = configuration.timing.request_timeout
+    for member in configuration.topology.balancers.members:
+        transport = LineTransport([member.address], timeout, configuration)
+        with suppress(OSError):
+            (result,) = run_blocking(transport.send_all([call]))
+            run_blocking(transport.close())
+            if not isinstance(result, ApiError):
+                return call.decode_response(result)
+    shop = configuration.shop
+    if shop.decimals is None:
+        return None
+    return _Locale(shop.currency, shop.decimals, shop.timezone)
 
 
 def _parse_options(parsed: Namespace) -> ImportOptions:
@@ -232,8 +317,8 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         raise ToolError(f"--{name.replace('_', '-')}:{reason}") from None
 
 
-def _import(parsed: Namespace, upload: CatalogueUpload) -> list[str]:
-    report, count, is_first, revision = upload.import_file(
+async def _import(parsed: Namespace, upload: CatalogueUpload) -> list[str]:
+    report, count, is_first, revision = await upload.import_file(
         str(parsed.file), replace=parsed.replace, dry_run=parsed.dry_run
     )
     _raise_errors(report)
@@ -256,20 +341,20 @@ def export_catalogue(parsed: Namespace, configuration: Configuration) -> None:
     :raises ToolError: if the catalogue cannot be fetched or written.
     """
 
-    def download(client: OperatorClient) -> None:
-        currency, timezone = fetch_locale(client)
+    async def download(client: OperatorClient) -> None:
+        locale = await client.send(GET_SHOP().decoded_as(_Locale))
         export = CsvExport(
-            currency.decimals,
+            locale.decimals,
             parsed.separator,
             parsed.decimal,
             for_editing=parsed.for_editing,
-            shop_id=client.send(GET_SHOP_ID()).id,
-            timezone=timezone,
+            shop_id=(await client.send(GET_SHOP_ID())).id,
+            timezone=locale.timezone,
         )
         after, count = None, 0
         while True:
             client.check_interrupt()
-            page = client.send(list_items_after(after))
+            page = await client.send(list_items_after(after))
             output.write(export.format(page))
             output.flush()
             after, count = page.next, count + len(page.items)

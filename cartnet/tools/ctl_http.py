@@ -26,7 +26,7 @@ from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, SET_STOCK
 from cartnet.supervisor.cluster import STATUS_SECONDS_MAX, demote_stale_leaders
 from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary, ShardVerb
-from cartnet.tools.http_client import ConsoleSession
+from cartnet.tools.http_client import ConsoleClient, console_client, run_and_close
 from cartnet.web.definitions import (
     CONTROL_REPLICA,
     CONTROL_SHARD,
@@ -56,7 +56,7 @@ class _ClusterReport(msgspec.Struct):
 class HttpInventory:
     """Sends the admin commands' calls to the inventory group as HTTP requests."""
 
-    def __init__(self, console: ConsoleSession) -> None:
+    def __init__(self, console: ConsoleClient) -> None:
         self._console = console
 
     async def call(
@@ -79,7 +79,7 @@ class HttpInventory:
 class HttpShards:
     """Implements :class:`cartnet.ops.admin.commands.ShardControl` over HTTP."""
 
-    def __init__(self, console: ConsoleSession) -> None:
+    def __init__(self, console: ConsoleClient) -> None:
         self._console = console
 
     async def fetch(self) -> Sequence[ShardSummary]:
@@ -100,7 +100,7 @@ class HttpShards:
 class HttpUpgrade:
     """Reads from the console's report whether an upgrade is unfinished."""
 
-    def __init__(self, console: ConsoleSession) -> None:
+    def __init__(self, console: ConsoleClient) -> None:
         self._console = console
 
     async def fetch_is_unfinished(self) -> bool:
@@ -113,7 +113,7 @@ class HttpUpgrade:
 class HttpCluster:
     """Implements :class:`cartnet.ops.admin.commands.ClusterControl` over HTTP."""
 
-    def __init__(self, console: ConsoleSession, topology: Topology, clock: Any) -> None:
+    def __init__(self, console: ConsoleClient, topology: Topology, clock: Any) -> None:
         self._clock = clock
         self.topology = self.combined_topology = topology
         self.inventory = HttpInventory(console)
@@ -195,21 +195,18 @@ async def run_command(
 
     :raises ToolError: if the console does not respond or the login fails.
     """
-    console = ConsoleSession(reactor, url, timeout)
-    try:
+    # Commands such as restart and add-shard are not safe to repeat.
+    console = console_client(reactor, url, password, timeout, "never")
+
+    async def run() -> tuple[str, bool]:
         try:
-            await console.log_in(password)
             report = await _fetch_report(console)
         except ApiError as error:
-            raise ToolError(f"{console.url}: {error.message}") from None
+            raise ToolError(f"{console.transport.address}: {error.message}") from None
         cluster = HttpCluster(console, _topology(report), reactor)
         return await _reply(AdminCommandRunner(cluster), list(words))
-    except OSError as error:
-        raise ToolError(
-            f"no answer from the console at {console.url}: {error}; is it running?"
-        ) from None
-    finally:
-        await console.close()
+
+    return await run_and_close(console, run())
 
 
 async def _reply(commands: AdminCommandRunner, words: list[str]) -> tuple[str, bool]:
@@ -227,7 +224,7 @@ async def _reply(commands: AdminCommandRunner, words: list[str]) -> tuple[str, b
     return reply_text(outcome, as_json), True
 
 
-async def _fetch_report(console: ConsoleSession) -> _ClusterReport:
+async def _fetch_report(console: ConsoleClient) -> _ClusterReport:
     response = await send_raw(console.call, GET_CLUSTER())
     try:
         return msgspec.json.decode(response, type=_ClusterReport)

@@ -1,11 +1,10 @@
-"""A client of the web server's HTTP API, for commands that are given ``--url``."""
+"""Connects the operator's client to the HTTP API of a console (the web server)."""
 
 from __future__ import annotations
 
-from collections.abc import Coroutine, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import Any, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 from urllib.parse import quote, urlencode
 
 import msgspec
@@ -15,23 +14,31 @@ from service_identity import VerificationError
 from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
-from twisted.internet.threads import blockingCallFromThread
 from twisted.python.failure import Failure
 from twisted.python.url import URL
 from twisted.web.client import Agent, HTTPConnectionPool, ResponseFailed
 from twisted.web.client import RequestTransmissionFailed as TransmissionFailed
 
 from cartnet.base.errors import CODES, ApiError
+from cartnet.base.escapes import one_line
+from cartnet.base.http_failures import unwrap_error
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
+from cartnet.base.timeouts import pause
 from cartnet.ops.errors import ToolError
-from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.address import PORT_MAX
-from cartnet.shop.accounts.calls import GET_RIGHTS, LOGIN, LOGOUT
-from cartnet.shop.api.sender import send_raw
-from cartnet.tools.operator_client import CallResult, ShopCall
+from cartnet.server.command_reactor import run_reactor
+from cartnet.shop.accounts.calls import LOGIN, LOGOUT
+from cartnet.tools.operator_client import Interrupted, OperatorClient
 from cartnet.web.http.routes import PREFIX, ROUTES
 
-T = TypeVar("T")
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Sequence
+
+    from cartnet.ops.operator_login import OperatorPassword
+    from cartnet.shop.api.call import BoundCall
+    from cartnet.tools.operator_client import CallResult, Retries
+
+type ConsoleClient = OperatorClient[HttpTransport]
 
 _ROUTES: Final = {route.call.name: route for route in ROUTES}
 
@@ -49,22 +56,85 @@ class _ErrorBody(msgspec.Struct):
     details: dict[str, Any] = {}
 
 
-class ConsoleSession:
-    """One login session with a console (cartnet's web server).
+def console_client(
+    reactor: Any, url: str, password: OperatorPassword, timeout: float, retries: Retries
+) -> ConsoleClient:
+    """Return a client of the console at ``url``. It connects at its first call."""
+    transport = HttpTransport(reactor, url, timeout, password.token)
+    return OperatorClient(transport, password, retries, partial(pause, reactor))
 
-    :ivar url: the console's base URL, such as ``http://127.0.0.1:8080``.
+
+async def run_and_close[R](client: ConsoleClient, job: Awaitable[R]) -> R:
+    """Wait for a job that uses a client, and then log out.
+
+    :raises ToolError: if the console refuses a call, or does not answer.
+    """
+    try:
+        return await job
+    except ApiError as error:
+        raise ToolError(one_line(error.message)) from None
+    except OSError as error:
+        url = client.transport.address
+        raise ToolError(
+            f"no answer from the console at {url}: {error}; is it running?"
+        ) from None
+    finally:
+        await client.transport.close()
+
+
+def run_interruptible[R](
+    url: str,
+    password: OperatorPassword,
+    timeout: float,
+    job: Callable[[ConsoleClient], Awaitable[R]],
+) -> R:
+    """Run a job in a reactor. After Ctrl-C, the job can still make calls to clean up.
+
+    The job is not cancelled, because Twisted may report a cancelled request as a failed
+    one, which the client would retry.
+    """
+
+    async def run(reactor: Any) -> R:
+        client = console_client(reactor, url, password, timeout, "always")
+        ended: Deferred[None] = Deferred()
+
+        def delay_shutdown() -> Deferred[None]:
+            client.interrupt()
+            return ended
+
+        reactor.addSystemEventTrigger("before", "shutdown", delay_shutdown)
+        try:
+            return await job(client)
+        finally:
+            await client.transport.close()
+            ended.callback(None)
+
+    try:
+        return run_reactor(run)
+    except Interrupted:
+        raise KeyboardInterrupt from None
+
+
+class HttpTransport:
+    """Sends calls to a console through their HTTP routes.
+
+    After a ``login``, later calls use its session, as on the line protocol. Implements
+    :class:`~cartnet.tools.operator_client.Transport`.
+
+    :ivar address: the console's base URL, such as ``http://127.0.0.1:8080``.
     """
 
     def __init__(
         self, reactor: Any, url: str, timeout: float, token: str | None = None
     ) -> None:
-        """Create a client without connecting yet.
+        """Create a transport without connecting yet.
 
         :param timeout: how long to wait for each response, in seconds.
         :param token: an API token to use instead of logging in.
         :raises ToolError: if ``url`` is not a valid console URL.
         """
-        self.url = _origin(url)
+        self.address = _origin(url)
+        self.is_logged_in = False
         self._reactor = reactor
         self._timeout = timeout
         self._pool = HTTPConnectionPool(reactor)
@@ -73,33 +143,30 @@ class ConsoleSession:
         self._session: str | None = None
         self._token = token
 
-    async def log_in(self, password: OperatorPassword) -> None:
-        """Log in as the operator, or check the API token. Raises like :meth:`call`."""
-        self._token = password.token
-        if self._token is None:
-            await password.log_in(partial(self.call, LOGIN.name))
-        else:
-            await send_raw(self.call, GET_RIGHTS())
+    async def send_all(self, calls: Sequence[BoundCall[object]]) -> list[CallResult]:
+        requests = [Deferred.fromCoroutine(self._send(call)) for call in calls]
+        # Wait for all before raising the first failure, so that no request is still in
+        # flight when it is retried.
+        outcomes: list[tuple[bool, Any]] = await DeferredList(
+            requests, consumeErrors=True
+        )
+        for _, outcome in outcomes:
+            if isinstance(outcome, Failure):
+                outcome.raiseException()
+        return [outcome for _, outcome in outcomes]
+
+    def fail_over(self) -> None:
+        """Keep the session, which other requests may be using."""
 
     async def close(self) -> None:
         """Log out, if the console is still reachable, and close the connections."""
         if self._session is not None:
-            with suppress(ApiError, OSError):
-                await send_raw(self.call, LOGOUT())
+            with suppress(OSError):
+                await self._send(LOGOUT())
         await self._pool.closeCachedConnections()
 
-    async def call(
-        self, name: str, args: Mapping[str, Any], key: str | None = None
-    ) -> msgspec.Raw:
-        """Make a call through its HTTP route, and return the JSON response.
-
-        After a ``login``, later calls use its session, as on the line protocol.
-
-        :raises ApiError: if the console returns an error.
-        :raises OSError: if the connection fails or times out, or the server is not a
-            console.
-        """
-        route, other_args = _ROUTES[name], dict(args)
+    async def _send(self, call: BoundCall[object]) -> CallResult:
+        route, other_args = _ROUTES[call.name], dict(call.args)
         segments = {
             placeholder: quote(other_args.pop(argument), safe="")
             for placeholder, argument in route.path_fields.items()
@@ -113,24 +180,25 @@ class ConsoleSession:
                 n: str(v).lower() for n, v in other_args.items() if isinstance(v, bool)
             }
             path += f"?{urlencode(other_args | flags, doseq=True)}"
-        result = await self.request(route.method, path, body, key, route.call is LOGIN)
-        return msgspec.Raw(msgspec.json.encode(result))
+        try:
+            result = await self.request(route.method, path, body, route.call is LOGIN)
+        except ApiError as error:
+            return error
+        return msgspec.json.encode(result)
 
     async def request(
-        self,
-        method: str,
-        path: str,
-        body: bytes | None = None,
-        key: str | None = None,
-        is_login: bool = False,
+        self, method: str, path: str, body: bytes | None = None, is_login: bool = False
     ) -> Any:
-        """Send a request and return its decoded JSON. See :meth:`call` for errors."""
-        url = self.url + path
+        """Send a request, and return its decoded JSON.
+
+        :raises ApiError: if the console returns an error.
+        :raises OSError: if the connection fails or times out, or the server is not a
+            console.
+        """
+        url = self.address + path
         headers: dict[str | bytes, str | bytes] = {"Accept": "application/json"}
-        if bearer := self._session or self._token:
+        if not is_login and (bearer := self._session or self._token):
             headers["Authorization"] = f"Bearer {bearer}"
-        if key is not None:
-            headers["Idempotency-Key"] = key
         if body is not None:
             headers["Content-Type"] = "application/json"
 
@@ -146,7 +214,7 @@ class ConsoleSession:
         except DeferredTimeoutError:
             raise ConnectionError("the request timed out") from None
         except _CONNECTION_ERRORS as error:
-            raise ConnectionError(_describe_error(error)) from None
+            raise ConnectionError(_describe_error(unwrap_error(error))) from None
         try:
             result = None if status == 204 else msgspec.json.decode(content)
             if status >= 400:
@@ -156,50 +224,6 @@ class ConsoleSession:
         except msgspec.MsgspecError, KeyError, TypeError:
             raise ConnectionError("the server is not a cartnet console") from None
         return result
-
-
-class HttpConnection:
-    """A blocking wrapper of :class:`ConsoleSession`, for use in a worker thread.
-
-    Implements :class:`~cartnet.tools.operator_client.ShopConnection`.
-    """
-
-    def __init__(
-        self, reactor: Any, url: str, timeout: float, token: str | None = None
-    ) -> None:
-        self._reactor = reactor
-        self._session = ConsoleSession(reactor, url, timeout, token)
-
-    def close(self) -> None:
-        self._run_in_reactor(self._session.close())
-
-    def send_all(self, calls: Sequence[ShopCall]) -> list[CallResult]:
-        return self._run_in_reactor(self._send_all(calls))
-
-    def _run_in_reactor(self, coroutine: Coroutine[Any, Any, T]) -> T:
-        def start() -> Deferred[Any]:
-            return Deferred.fromCoroutine(coroutine)
-
-        result: Any = blockingCallFromThread(self._reactor, start)
-        return cast("T", result)
-
-    async def _send_all(self, calls: Sequence[ShopCall]) -> list[CallResult]:
-        requests = [Deferred.fromCoroutine(self._send(call)) for call in calls]
-        # Wait for all before raising the first failure, so that no request is still in
-        # flight when it is retried on another connection.
-        outcomes: list[tuple[bool, Any]] = await DeferredList(
-            requests, consumeErrors=True
-        )
-        for _, outcome in outcomes:
-            if isinstance(outcome, Failure):
-                outcome.raiseException()
-        return [outcome for _, outcome in outcomes]
-
-    async def _send(self, call: ShopCall) -> CallResult:
-        try:
-            return await self._session.call(call.name, call.args, call.key)
-        except ApiError as error:
-            return error
 
 
 def _origin(url: str) -> str:
@@ -232,8 +256,6 @@ def _origin(url: str) -> str:
 
 def _describe_error(error: Exception) -> str:
     """Describe a connection error in plain words."""
-    if isinstance(error, (ResponseFailed, TransmissionFailed)) and error.reasons:
-        error = error.reasons[0].value
     if isinstance(error, VerificationError):
         return "its certificate is for another host name"
     if isinstance(error, SSL.Error):

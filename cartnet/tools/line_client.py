@@ -1,9 +1,10 @@
-"""A blocking line protocol connection to a balancer, for one-off commands."""
+"""Blocking connections to balancers over the line protocol, for one-off commands."""
 
 from __future__ import annotations
 
 import socket
 import ssl
+from collections import deque
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final
 
@@ -18,7 +19,8 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.tls_settings import TlsSettings
     from cartnet.replication.cluster.topology import Topology
-    from cartnet.tools.operator_client import CallResult, ShopCall
+    from cartnet.shop.api.call import BoundCall
+    from cartnet.tools.operator_client import CallResult
 
 CONNECT_SECONDS_MAX: Final = 3.0
 
@@ -87,38 +89,68 @@ def start_tls(
     return secured
 
 
-class LineConnection:
-    """A line protocol connection to a balancer.
+class LineTransport:
+    """Sends calls to one balancer at a time. Its coroutines block, and never suspend.
 
-    Implements :class:`~cartnet.tools.operator_client.ShopConnection`.
+    Implements :class:`~cartnet.tools.operator_client.Transport`.
 
+    :param addresses: the balancers to try in turn.
     :param timeout: how long to wait for each reply, in seconds.
     """
 
     def __init__(
-        self, address: str, timeout: float, configuration: Configuration | None = None
+        self,
+        addresses: Sequence[str],
+        timeout: float,
+        configuration: Configuration | None = None,
     ) -> None:
-        self._socket = connect(address, configuration)
-        self._socket.settimeout(timeout)
+        self.is_logged_in = False
+        self._addresses = deque(addresses)
+        self._timeout = timeout
+        self._configuration = configuration
+        self._socket: socket.socket | None = None
         self._buffer = b""
         self._next_id = 0
 
-    def close(self) -> None:
-        self._socket.close()
+    @property
+    def address(self) -> str:
+        return self._addresses[0]
 
-    def send_all(self, calls: Sequence[ShopCall]) -> list[CallResult]:
+    async def send_all(self, calls: Sequence[BoundCall[object]]) -> list[CallResult]:
+        if self._socket is None:
+            self._socket = connect(self.address, self._configuration)
+            self._socket.settimeout(self._timeout)
         ids = range(self._next_id, self._next_id + len(calls))
         self._next_id += len(calls)
-        self._socket.sendall(b"".join(map(_encode_request, ids, calls, strict=False)))
         results: dict[int | str | None, CallResult] = {}
-        while not all(request_id in results for request_id in ids):
-            reply = self._read_reply()
-            results[reply.id] = reply.error or reply.ok or msgspec.Raw(b"null")
+        try:
+            self._socket.sendall(
+                b"".join(map(_encode_request, ids, calls, strict=True))
+            )
+            while not all(request_id in results for request_id in ids):
+                reply = self._read_reply(self._socket)
+                results[reply.id] = reply.error or bytes(reply.ok or b"null")
+        except BaseException:
+            self._disconnect()  # Half a request may have been sent, also after Ctrl-C.
+            raise
         return [results[request_id] for request_id in ids]
 
-    def _read_reply(self) -> Reply:
+    def fail_over(self) -> None:
+        self._disconnect()
+        self._addresses.rotate(-1)
+
+    async def close(self) -> None:
+        self._disconnect()
+
+    def _disconnect(self) -> None:
+        if self._socket is not None:
+            self._socket.close()
+        self._socket, self._buffer, self._next_id = None, b"", 0
+        self.is_logged_in = False
+
+    def _read_reply(self, connection: socket.socket) -> Reply:
         while b"\n" not in self._buffer:
-            chunk = self._socket.recv(65_536)
+            chunk = connection.recv(65_536)
             if not chunk:
                 raise ConnectionResetError("the balancer closed the connection")
             self._buffer += chunk
@@ -135,8 +167,6 @@ class LineConnection:
         return reply
 
 
-def _encode_request(request_id: int, call: ShopCall) -> bytes:
+def _encode_request(request_id: int, call: BoundCall[object]) -> bytes:
     request = {"id": request_id, "call": call.name, "args": call.args}
-    if call.key is not None:
-        request["key"] = call.key
     return msgspec.json.encode(request) + b"\n"

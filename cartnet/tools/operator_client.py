@@ -1,34 +1,36 @@
 """The client through which command-line tools call the shop as ``operator``.
 
-It logs in, retries transient errors and fails over to the next address. It runs over
-the line protocol (:mod:`cartnet.tools.line_client`) or, with ``--url``, over HTTP
-(:mod:`cartnet.tools.http_client`).
+It logs in, and retries after transient errors. Its transport is HTTP
+(:mod:`cartnet.tools.http_client`), which needs a reactor, or the line protocol
+(:mod:`cartnet.tools.line_client`), which blocks and runs under :func:`run_blocking`.
 """
 
 from __future__ import annotations
 
-import threading
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import closing
-from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol, TypeAlias, TypeVar
+import time  # noqa: TID251 (commands use the real system)
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, Literal, Protocol
 
 import msgspec
+from twisted.internet.defer import DeferredLock
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
-from cartnet.ops.operator_login import OperatorPassword, needs_code
+from cartnet.ops.operator_login import OperatorPassword, operator_password
 from cartnet.shop.accounts.calls import GET_RIGHTS, LOGIN
 from cartnet.shop.api.call import BoundCall
+from cartnet.tools.line_client import LineTransport
 
 if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
+    from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence, Sized
+    from pathlib import Path
 
-T = TypeVar("T")
+    from cartnet.config.configuration import Configuration
+    from cartnet.tools.http_client import HttpTransport
 
 STALL_SECONDS_MAX: Final = 30.0
-"""The time limit for retries without progress, not counting ``retry_after`` waits."""
+"""The time limit for retries without progress, not counting rate limits."""
 
 RETRY_PAUSE_SECONDS: Final = 1.0
 
@@ -48,190 +50,219 @@ TRANSIENT_CODES: Final = frozenset(
     }
 )
 
+type Retries = Literal["never", "after_login", "always"]
+"""The situations in which a client retries. Retried calls must be safe to repeat.
 
-class ShopCall(NamedTuple):
-    """A call's name, its arguments and its idempotency key, if it needs one."""
+With ``after_login``, a command fails at once if no server is running.
+"""
 
-    name: str
-    args: Mapping[str, Any]
-    key: str | None = None
-
-    @classmethod
-    def of(cls, call: BoundCall[object], key: str | None = None) -> ShopCall:
-        return cls(call.name, call.args, key)
-
-
-CallResult: TypeAlias = msgspec.Raw | ApiError
+type CallResult = bytes | ApiError
 """The JSON of a successful response, or the server's error."""
 
 
-class ShopConnection(Protocol):
-    """A blocking connection to a balancer or to the web server."""
+class Transport(Protocol):
+    """Carries calls to a balancer or to the web server.
 
-    def send_all(self, calls: Sequence[ShopCall], /) -> list[CallResult]:
+    :ivar is_logged_in: set by the client. The transport clears it if it loses the
+        session.
+    """
+
+    is_logged_in: bool
+
+    @property
+    def address(self) -> str:
+        """The address of the server that is in use."""
+
+    async def send_all(self, calls: Sequence[BoundCall[object]], /) -> list[CallResult]:
         """Send calls concurrently, and return their results in the same order.
 
         :raises OSError: if the connection fails or times out.
         """
 
-    def close(self) -> None:
-        """Close the connection."""
+    def fail_over(self) -> None:
+        """Use the next server from now on, if there are several."""
+
+    async def close(self) -> None: ...
 
 
-class _Interrupted(Exception):
-    """Stops a job in a worker thread, which a ``KeyboardInterrupt`` does not reach."""
+class Interrupted(Exception):
+    """Stops a job in a reactor, where Ctrl-C raises no ``KeyboardInterrupt``."""
 
 
-class OperatorClient:
-    """Calls the shop as its operator. Every call must be safe to repeat.
+class OperatorClient[T: Transport = Transport]:
+    """Calls the shop as its operator. Concurrent tasks may share one client.
 
-    :param addresses: the servers to try in turn.
-    :param connect: opens a connection to one of those addresses.
-    :param sleep: blocks for a number of seconds.
+    Implements :class:`~cartnet.importer.importer.Shop`. Any call raises ``ToolError``
+    if the shop refuses the login.
+
+    :param pause: waits for a number of seconds.
     :param monotonic: returns the time of a monotonic clock, in seconds.
     """
 
     def __init__(
         self,
-        addresses: Sequence[str],
-        connect: Callable[[str], ShopConnection],
+        transport: T,
         password: OperatorPassword,
-        sleep: Callable[[float], object],
-        monotonic: Callable[[], float],
+        retries: Retries,
+        pause: Callable[[float], Awaitable[None]],
+        monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
-        self._addresses = addresses
-        self._connect = connect
+        self.transport = transport
         self._password = password
-        self.sleep = sleep
+        self._retries = retries
+        self._pause = pause
         self._monotonic = monotonic
-        self._connection: ShopConnection | None = None
-        self._failure_count = 0
-        self._deadline = 0.0
+        self._login_lock = DeferredLock()
         self._is_interrupted = False
 
-    def interrupt(self) -> None:
-        """Stop the job that uses this client. Any thread may call this.
+    async def call(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw:
+        """Make one call, and return its JSON response.
 
-        The job stops at its next retry or call of :meth:`check_interrupt`.
+        :raises ApiError: if the last attempt gets an error response.
+        :raises OSError: if the last attempt gets no response.
         """
+        return await self._retry(partial(self._call_once, name, args))
+
+    async def request(
+        self: OperatorClient[HttpTransport],
+        method: str,
+        path: str,
+        body: bytes | None = None,
+    ) -> Any:
+        """Send an HTTP request, and return its decoded JSON. Raises like ``call``."""
+        return await self._retry(partial(self.transport.request, method, path, body))
+
+    async def call_all(self, calls: Sequence[BoundCall[object]]) -> list[CallResult]:
+        """Make calls concurrently, and return their results in any order.
+
+        The errors among the results are permanent.
+
+        :raises OSError: if the shop stays unavailable, so that the effect is unknown.
+        """
+        done: list[CallResult] = []
+
+        async def send_pending() -> None:
+            nonlocal calls
+            results = await self.transport.send_all(calls)
+            failed = []
+            for call, result in zip(calls, results, strict=True):
+                if isinstance(result, ApiError) and _is_transient(result):
+                    failed.append((call, result))
+                else:
+                    done.append(_printable(result))
+            calls = [call for call, _ in failed]
+            if failed:
+                raise failed[0][1]
+
+        try:
+            await self._retry(send_pending, done)
+        except (ApiError, OSError) as error:
+            reason = one_line(error.message) if isinstance(error, ApiError) else error
+            raise OSError(f"{self.transport.address}: {reason}") from None
+        return done
+
+    async def send[R](self, call: BoundCall[R]) -> R:
+        """Make one call as :meth:`call_all` does, and decode its response.
+
+        :raises ApiError: if the shop refuses the call.
+        """
+        (result,) = await self.call_all([call])
+        if isinstance(result, ApiError):
+            raise result
+        return call.decode_response(result)
+
+    async def pause(self, seconds: float) -> None:
+        await self._pause(seconds)
+
+    def interrupt(self) -> None:
+        """Stop the job at its next retry or call of :meth:`check_interrupt`."""
         self._is_interrupted = True
 
     def check_interrupt(self) -> None:
-        """Raise an exception if :meth:`interrupt` has been called.
+        """Raise :class:`Interrupted` if :meth:`interrupt` has been called.
 
         It is raised only once, so that the job can still make calls to clean up.
         """
         if self._is_interrupted:
             self._is_interrupted = False
-            raise _Interrupted
+            raise Interrupted
 
-    def close(self) -> None:
-        """Close the connection. The next call opens a new one."""
-        connection, self._connection = self._connection, None
-        if connection is not None:
-            connection.close()
+    async def _retry[R](
+        self, attempt: Callable[[], Awaitable[R]], done: Sized = ()
+    ) -> R:
+        """Repeat an attempt until it succeeds, or else raise its last error.
 
-    def send(self, call: BoundCall[T]) -> T:
-        """Make one call and decode its response.
-
-        :raises ApiError: if the call fails with a permanent error.
-        :raises OSError: if the shop stays unavailable for too long.
+        :param done: grows when an attempt partly succeeds, which restarts the time
+            limit.
         """
-        ((_, result),) = self.call_all([ShopCall.of(call)])
+        deadline = self._monotonic() + STALL_SECONDS_MAX
+        while True:
+            done_before = len(done)
+            try:
+                await self._log_in()
+                return await attempt()
+            except (ApiError, OSError) as error:
+                if self._retries != "always" or not _is_transient(error):
+                    raise
+                self.check_interrupt()
+                if len(done) > done_before:
+                    deadline = self._monotonic() + STALL_SECONDS_MAX
+                if self._monotonic() >= deadline:
+                    raise
+                code = error.code if isinstance(error, ApiError) else None
+                if code == "unauthenticated":
+                    self.transport.is_logged_in = False
+                self.transport.fail_over()
+                if seconds := _retry_after(error):
+                    await self.pause(seconds)
+                    # An overloaded shop must not keep a command waiting for ever.
+                    deadline += seconds if code == "rate_limited" else 0
+            await self.pause(RETRY_PAUSE_SECONDS)
+
+    async def _log_in(self) -> None:
+        """Log in if necessary, or check the API token that the transport sends."""
+        async with self._login_lock:
+            if self.transport.is_logged_in:
+                return
+            try:
+                if self._password.token is None:
+                    await self._password.log_in(partial(self._call_once, LOGIN.name))
+                else:
+                    await self._call_once(GET_RIGHTS.name, {})
+            except ApiError as error:
+                if error.code == "unauthenticated":
+                    problem = f"{self._password.noun} was rejected"
+                elif _is_transient(error):
+                    raise
+                else:
+                    problem = "the operator cannot log in"
+                raise ToolError(
+                    f"{self.transport.address}: {problem}: {one_line(error.message)}"
+                ) from None
+            self.transport.is_logged_in = True
+            if self._retries == "after_login":
+                self._retries = "always"
+
+    async def _call_once(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw:
+        (result,) = await self.transport.send_all([BoundCall(name, args, bytes)])
         if isinstance(result, ApiError):
             raise result
-        return call.decode_response(result)
-
-    def call_all(
-        self, calls: Sequence[ShopCall]
-    ) -> Iterator[tuple[ShopCall, CallResult]]:
-        """Send calls concurrently, and yield each with its final result.
-
-        Calls that meet a transient error are retried, and so are yielded later.
-
-        :raises OSError: if no call completes for ``STALL_SECONDS_MAX``.
-        :raises ToolError: if the operator cannot log in.
-        """
-        self._extend_deadline()
-        while calls:
-            try:
-                results = self._logged_in().send_all(calls)
-            except (OSError, ApiError) as error:
-                self._fail_over(error)
-                continue
-            retries: list[tuple[ShopCall, ApiError]] = []
-            for call, result in zip(calls, results, strict=True):
-                if isinstance(result, ApiError) and _is_transient(result):
-                    retries.append((call, result))
-                    continue
-                self._extend_deadline()
-                yield call, _printable(result)
-            calls = [call for call, _ in retries]
-            if retries:
-                self._fail_over(retries[0][1])
-
-    @property
-    def _address(self) -> str:
-        return self._addresses[self._failure_count % len(self._addresses)]
-
-    def _extend_deadline(self) -> None:
-        self._deadline = self._monotonic() + STALL_SECONDS_MAX
-
-    def _logged_in(self) -> ShopConnection:
-        """Return the connection, opening it and logging in if necessary.
-
-        :raises ApiError: if the login meets a transient error.
-        """
-        if self._connection is None:
-            self._connection = self._connect(self._address)
-            result = self._log_in(self._connection)
-            if isinstance(result, ApiError):
-                message = one_line(result.message)
-                if result.code == "unauthenticated":
-                    raise ToolError(f"{self._password.noun} was rejected: {message}")
-                if not _is_transient(result):
-                    raise ToolError(f"the operator cannot log in: {message}")
-                raise result
-        return self._connection
-
-    def _log_in(self, connection: ShopConnection) -> CallResult:
-        if self._password.token is not None:  # The connection sends it with each call.
-            return connection.send_all([ShopCall.of(GET_RIGHTS())])[0]
-        arguments = self._password.arguments
-        (result,) = connection.send_all([ShopCall(LOGIN.name, arguments)])
-        if isinstance(result, ApiError) and needs_code(result):
-            arguments = self._password.fetch_arguments_with_code()
-            (result,) = connection.send_all([ShopCall(LOGIN.name, arguments)])
-        return result
-
-    def _fail_over(self, error: OSError | ApiError) -> None:
-        """Disconnect, pause and select the next address; raise if the deadline has
-        passed.
-        """
-        self.close()
-        self.check_interrupt()
-        reason = str(error)
-        if isinstance(error, ApiError):
-            reason = one_line(error.message)
-            seconds = error.details.get("retry_after")
-            if isinstance(seconds, int) and 0 < seconds <= RETRY_AFTER_SECONDS_MAX:
-                self.sleep(float(seconds))
-                self._deadline += seconds
-        if self._monotonic() >= self._deadline:
-            raise OSError(f"{self._address}: {reason}") from None
-        self._failure_count += 1
-        self.sleep(RETRY_PAUSE_SECONDS)
+        return msgspec.Raw(result)
 
 
-def is_upgrading(error: ApiError) -> bool:
-    """Return whether a call must wait for the end of a rolling upgrade."""
-    return "upgrading" in error.details
+def _is_transient(error: ApiError | OSError) -> bool:
+    if isinstance(error, OSError):
+        return True
+    # A rolling upgrade ends only when the administrator acts, which may take long.
+    return error.code in TRANSIENT_CODES and "upgrading" not in error.details
 
 
-def _is_transient(error: ApiError) -> bool:
-    # Do not retry during an upgrade. It ends only when the administrator acts, which
-    # may take a long time.
-    return error.code in TRANSIENT_CODES and not is_upgrading(error)
+def _retry_after(error: ApiError | OSError) -> int:
+    """Return the number of seconds that the server asks the client to wait, or 0."""
+    seconds = error.details.get("retry_after") if isinstance(error, ApiError) else None
+    if isinstance(seconds, int) and 0 < seconds <= RETRY_AFTER_SECONDS_MAX:
+        return seconds
+    return 0
 
 
 def _printable(result: CallResult) -> CallResult:
@@ -241,99 +272,42 @@ def _printable(result: CallResult) -> CallResult:
     return result
 
 
-def run_as_operator[T](
+def run_as_operator[R](
     configuration: Configuration,
     url: str | None,
     password_file: Path | None,
-    job: Callable[[OperatorClient], T],
-) -> T:
-    """Run ``job`` with a client that is logged in as ``operator``.
-
-    The client connects to the web server at ``url``, or else to the balancers.
-    """
-    # Imported here to keep Twisted out of the other commands' startup.
-    from cartnet.server.system_environment import Uptime
-    from cartnet.tools.line_client import LineConnection
-
+    job: Callable[[OperatorClient[Any]], Coroutine[Any, Any, R]],
+) -> R:
+    """Run a job with a client of the console at ``url``, or else of the balancers."""
     timeout = configuration.timing.request_timeout + 2
     password = operator_password(password_file, configuration, url)
+    if url is not None:
+        # Imported here to keep the reactor out of the startup of a command without it.
+        from cartnet.tools.http_client import run_interruptible
 
-    def client_for(
-        addresses: Sequence[str], connect: Callable[[str], ShopConnection]
-    ) -> OperatorClient:
-        sleep, monotonic = threading.Event().wait, Uptime().seconds
-        return OperatorClient(addresses, connect, password, sleep, monotonic)
+        return run_interruptible(url, password, timeout, job)
+    if password.token is not None:
+        raise ToolError("An API token works only over HTTP. Add --url.")
+    balancers = [each.address for each in configuration.topology.balancers.members]
+    transport = LineTransport(balancers, timeout, configuration)
+    sleep = partial(call_directly, time.sleep)
+    client = OperatorClient(transport, password, "always", sleep)
+    try:
+        return run_blocking(job(client))
+    finally:
+        run_blocking(transport.close())
 
-    def run(client: OperatorClient) -> T:
-        with closing(client):
-            return job(client)
 
-    if url is None:
-        if password.token is not None:
-            raise ToolError("An API token works only over HTTP. Add --url.")
-        balancers = configuration.topology.balancers.members
-        return run(
-            client_for(
-                [member.address for member in balancers],
-                lambda address: LineConnection(address, timeout, configuration),
-            )
-        )
-
-    from twisted.internet.defer import Deferred
-    from twisted.internet.threads import deferToThread
-
-    from cartnet.server import command_reactor
-    from cartnet.tools.http_client import HttpConnection
-
-    async def run_in_thread(reactor: Any) -> T:
-        client = client_for(
-            [url], lambda at: HttpConnection(reactor, at, timeout, password.token)
-        )
-        ended: Deferred[None] = Deferred()
-
-        def stop() -> Deferred[None]:
-            client.interrupt()
-            # Delay the shutdown until the thread ends, because it needs the reactor.
-            return ended
-
-        reactor.addSystemEventTrigger("before", "shutdown", stop)
-        try:
-            result: T = await deferToThread(run, client)
-        finally:
-            ended.callback(None)
+def run_blocking[R](coroutine: Coroutine[Any, Any, R]) -> R:
+    """Run a coroutine without a reactor. It may block, but must never suspend."""
+    try:
+        coroutine.send(None)
+    except StopIteration as stop:
+        result: R = stop.value
         return result
-
-    try:
-        return command_reactor.run_reactor(run_in_thread)
-    except _Interrupted:
-        raise KeyboardInterrupt from None
+    raise AssertionError("the coroutine has waited")
 
 
-def operator_password(
-    given: Path | None, configuration: Configuration, url: str | None
-) -> OperatorPassword:
-    """Return the password of the ``operator`` account.
-
-    It is read from the file ``given``, if there is one. Otherwise it comes from the
-    configuration or, failing that, from the password file that the shop generated.
-
-    :param url: the value of ``--url``, if the command was given one.
-    """
-    if given is None and configuration.operator_password is not None:
-        return OperatorPassword(configuration.operator_password, configuration, url)
-    path = given or configuration.operator_password_file
-    try:
-        return OperatorPassword(path.read_text("utf-8-sig").strip(), configuration, url)
-    except (OSError, UnicodeDecodeError) as error:
-        reason = error.strerror if isinstance(error, OSError) else "expected UTF-8"
-        hint = ""
-        if given is None and isinstance(error, FileNotFoundError):
-            hint = (
-                " has the shop started, and is this its folder? The file is created on "
-                "one host at the first start, and no backup has it: cartnet ctl "
-                "reset-operator-password creates a new password;"
-            )
-        raise ToolError(
-            f"cannot read the operator's password from {path}: {reason};{hint}"
-            " use --password-file to name another file"
-        ) from None
+async def call_directly[R](function: Callable[..., R], *args: object) -> R:
+    """Call a blocking function, where code in a reactor would use a thread."""
+    return function(*args)

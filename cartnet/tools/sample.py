@@ -6,12 +6,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base.errors import ApiError
-from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
-from cartnet.tools.http_client import ConsoleSession
+from cartnet.tools.http_client import console_client, run_and_close
 from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
 
 if TYPE_CHECKING:
@@ -51,21 +49,11 @@ async def run(
     :param shop: whether to add the sample settings and a sale.
     :raises ToolError: if that fails.
     """
-    console = ConsoleSession(reactor, url, _RESPONSE_SECONDS)
+    client = console_client(reactor, url, password, _RESPONSE_SECONDS, "never")
     path = f"{SAMPLE}?shop=true" if shop else SAMPLE
-    try:
-        await console.log_in(password)
-        response = await console.request("DELETE" if remove else "POST", path)
-    except ApiError as error:
-        raise ToolError(one_line(error.message)) from None
-    except OSError as error:
-        raise ToolError(
-            f"no answer from the console at {console.url}: {error}; is it running?"
-        ) from None
-    finally:
-        await console.close()
-    status = msgspec.convert(response, SampleStatus)
-    text = _describe_items(status, console.url, remove)
+    request = client.request("DELETE" if remove else "POST", path)
+    status = msgspec.convert(await run_and_close(client, request), SampleStatus)
+    text = _describe_items(status, client.transport.address, remove)
     if status.sale_ended:
         text += " and ended their sale"
     if status.closed:

@@ -15,7 +15,7 @@ from cartnet.importer.fields.columns.headers import parse_column_map
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.importer import Importer, read_plan
 from cartnet.shop.catalogue.results import DescribedItems
-from cartnet.tools.catalogue_upload import call_directly, run_blocking
+from cartnet.tools.operator_client import call_directly, run_blocking
 from cartnet.web.files.plan_runners import PlanHost
 from tests.importer.files import TODAY, export_csv, items
 from tests.shop.market import Market

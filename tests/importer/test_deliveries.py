@@ -15,7 +15,7 @@ from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.importer import Importer, read_plan
 from cartnet.importer.plan import delivery
 from cartnet.shop.catalogue import deliveries
-from cartnet.tools.catalogue_upload import call_directly, run_blocking
+from cartnet.tools.operator_client import call_directly, run_blocking
 from cartnet.web.files.plan_runners import PlanHost
 from tests.importer.importing_shop import ImportingShop, texts
 from tests.importer.uploads.layouts import Cell, Page, as_ods, as_xlsx

@@ -7,7 +7,7 @@ import pytest
 from cartnet.config.configuration import parse
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
-from cartnet.tools.operator_client import operator_password
+from cartnet.ops.operator_login import operator_password
 
 INI = """
 [console]

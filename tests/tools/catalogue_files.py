@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import closing
 from io import BytesIO
+from typing import Any
 
 from cartnet.base.currencies import Currency
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.importer import ImportResult, Progress, read_plan
-from cartnet.tools.catalogue_upload import CatalogueUpload, call_directly, run_blocking
-from cartnet.tools.operator_client import OperatorClient
+from cartnet.tools.catalogue import CatalogueUpload
+from cartnet.tools.operator_client import OperatorClient, call_directly
 from cartnet.web.files.plan_runners import PlanHost
 from tests.importer.files import TODAY
 
@@ -22,8 +23,8 @@ def table(count: int) -> str:
     return "id,name,price,stock\n" + "".join(rows)
 
 
-def import_text(
-    client: OperatorClient,
+async def import_text(
+    client: OperatorClient[Any],
     text: str,
     progress: Callable[[Progress], object] = lambda _: None,
     *,
@@ -35,6 +36,6 @@ def import_text(
     with closing(
         PlanHost(file, ImportOptions(), currency, TODAY, call_directly)
     ) as plan:
-        run_blocking(read_plan(plan, progress))
+        await read_plan(plan, progress)
         upload = CatalogueUpload(client, plan, "0f", progress)
-        return upload.import_file("items.csv", replace=replace, dry_run=dry_run)
+        return await upload.import_file("items.csv", replace=replace, dry_run=dry_run)

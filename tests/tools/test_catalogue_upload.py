@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from contextlib import closing
+from functools import partial
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -15,11 +15,13 @@ from cartnet.importer.importer import (
 from cartnet.importer.plan.report import Report
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
-from cartnet.tools.line_client import LineConnection
+from cartnet.tools.line_client import LineTransport
 from cartnet.tools.operator_client import (
     RETRY_PAUSE_SECONDS,
     STALL_SECONDS_MAX,
     OperatorClient,
+    call_directly,
+    run_blocking,
 )
 from tests.tools.balancers import FakeBalancer, FakeShop, error
 from tests.tools.catalogue_files import APPLES, import_text, table
@@ -49,17 +51,21 @@ class UploadTests(SynchronousTestCase):
         check: bool = False,
     ) -> Report:
         with FakeBalancer(shop) as self.balancer:
+            addresses = [*others, self.balancer.address]
             client = OperatorClient(
-                addresses=[*others, self.balancer.address],
-                connect=lambda address: LineConnection(address, RESPONSE_SECONDS_MAX),
-                password=OperatorPassword(password),
-                sleep=self.paused.append,
+                LineTransport(addresses, RESPONSE_SECONDS_MAX),
+                OperatorPassword(password),
+                retries="always",
+                pause=partial(call_directly, self.paused.append),
                 monotonic=lambda: sum(self.paused),
             )
-            with closing(client):
-                result = import_text(
-                    client, text, self.progress.append, replace=replace, dry_run=check
-                )
+            running = import_text(
+                client, text, self.progress.append, replace=replace, dry_run=check
+            )
+            try:
+                result = run_blocking(running)
+            finally:
+                run_blocking(client.transport.close())
         self.revision = result.revision
         return result.report
 
@@ -132,6 +138,12 @@ class UploadTests(SynchronousTestCase):
         self.assertEqual(
             self.paused, [RETRY_PAUSE_SECONDS, float(wait), RETRY_PAUSE_SECONDS]
         )
+
+    def test_overloaded_shop_is_not_waited_for_without_end(self) -> None:
+        with self.assertRaisesRegex(ToolError, "it is overloaded; nothing was"):
+            self.upload(FakeShop(*[error("overloaded", retry_after=9)] * 100))
+
+        self.assertEqual(sum(self.paused), STALL_SECONDS_MAX)
 
     def test_refused(self) -> None:
         """If the inventory rejects the import, the error says that nothing changed."""

@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import json
 import socket
-from contextlib import closing
 from typing import Any, cast, override
 
-import msgspec
 import pytest
 from twisted.internet import reactor
 from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
 from twisted.internet.protocol import Factory, Protocol, connectionDone
-from twisted.internet.threads import blockingCallFromThread, deferToThread
 from twisted.python.failure import Failure
 from twisted.trial.unittest import TestCase
 from twisted.web.resource import Resource
@@ -23,7 +20,8 @@ from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.importer.importer import ImportResult
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
-from cartnet.tools.http_client import ConsoleSession, HttpConnection
+from cartnet.shop.accounts.calls import LOGIN
+from cartnet.tools.http_client import HttpTransport
 from cartnet.tools.operator_client import (
     RETRY_PAUSE_SECONDS,
     STALL_SECONDS_MAX,
@@ -72,18 +70,18 @@ class _Consoles(Factory):
         return gatherResults([console.gone for console in self.consoles])
 
 
-class ConsoleSessionTests(TestCase):
+class HttpTransportTests(TestCase):
     """Single requests to a fake console."""
 
     def web(
         self, response: bytes, seconds_max: float = 30, scheme: str = "http"
-    ) -> ConsoleSession:
+    ) -> HttpTransport:
         network: Any = reactor
         consoles = _Consoles(response)
         port = network.listenTCP(0, consoles, interface="127.0.0.1")
         self.addCleanup(port.stopListening)
         url = f"{scheme}://127.0.0.1:{port.getHost().port}"
-        web = ConsoleSession(reactor, url, seconds_max)
+        web = HttpTransport(reactor, url, seconds_max)
         self.addCleanup(lambda: Deferred.fromCoroutine(web.close()))
         self.addCleanup(consoles.hang_up)
         return web
@@ -92,7 +90,7 @@ class ConsoleSessionTests(TestCase):
         self, response: bytes, seconds_max: float = 30, scheme: str = "http"
     ) -> object:
         web = self.web(response, seconds_max, scheme)
-        return msgspec.json.decode(await web.call("get_inventory", {}))
+        return await web.request("GET", "/api/v1/inventory")
 
     async def test_answers(self) -> None:
         """A success returns its JSON, and an error response raises that error."""
@@ -108,7 +106,7 @@ class ConsoleSessionTests(TestCase):
         """
         for url in ("http://127.0.0.1:8080", "https://shop.example"):
             for rest in ("", "/", "/operator/?a=b%zz#c"):
-                self.assertEqual(ConsoleSession(reactor, url + rest, 30).url, url)
+                self.assertEqual(HttpTransport(reactor, url + rest, 30).address, url)
         for url in (
             "127.0.0.1:8080",
             "ftp://127.0.0.1:8080",
@@ -125,7 +123,7 @@ class ConsoleSessionTests(TestCase):
             "http://user:secret@h:1",
         ):
             with self.assertRaises(ToolError) as raised:
-                ConsoleSession(reactor, url, 30)
+                HttpTransport(reactor, url, 30)
             self.assertRegex(str(raised.exception), r"\A--url.*: expected .*\Z", url)
             self.assertNotIn("secret", str(raised.exception))
 
@@ -145,7 +143,7 @@ class ConsoleSessionTests(TestCase):
         for response in (b"{}", b"[]", b"null"):
             web = self.web(HEAD % (b"200 OK", len(response)) + response)
             with self.assertRaisesRegex(OSError, "not a cartnet console"):
-                await web.call("login", {"username": "operator", "password": "secret"})
+                await web.send_all([LOGIN(username="operator", password="secret")])
 
     async def test_no_tls(self) -> None:
         """Using https on a plain HTTP port gives a readable error."""
@@ -221,22 +219,23 @@ class ImportTests(TestCase):
         self.inventory.listen()
         self.addCleanup(lambda: maybeDeferred(self.inventory.port.stopListening))
 
-    def upload(self, url: str, text: str) -> ImportResult:
-        """Import a catalogue. This blocks, so it must run in a thread."""
+    async def upload(self, url: str, text: str) -> ImportResult:
         client = OperatorClient(
-            addresses=[url],
-            connect=lambda address: HttpConnection(reactor, address, 30),
-            password=OperatorPassword("correct horse"),
-            sleep=self.pause,
+            HttpTransport(reactor, url, 30),
+            OperatorPassword("correct horse"),
+            retries="always",
+            pause=self.pause,
             monotonic=lambda: sum(self.paused),
         )
-        with closing(client):
-            return import_text(client, text)
+        try:
+            return await import_text(client, text)
+        finally:
+            await client.transport.close()
 
-    def pause(self, seconds: float) -> None:
+    async def pause(self, seconds: float) -> None:
         self.paused.append(seconds)
         if len(self.paused) == 2:
-            blockingCallFromThread(cast("Any", reactor), self.inventory.listen)
+            self.inventory.listen()
 
     @pytest.mark.full
     async def test_console_is_down(self) -> None:
@@ -247,7 +246,7 @@ class ImportTests(TestCase):
 
         refusal = f"^{url}: Connection was refused.*; nothing was imported$"
         with self.assertRaisesRegex(ToolError, refusal):
-            await deferToThread(self.upload, url, APPLES)
+            await self.upload(url, APPLES)
 
         self.assertEqual(sum(self.paused), STALL_SECONDS_MAX)
 
@@ -256,7 +255,7 @@ class ImportTests(TestCase):
         self.inventory.goes_at = 2
         url = f"http://127.0.0.1:{self.inventory.number}"
 
-        result = await deferToThread(self.upload, url, table(2 * STAGED_ITEMS_MAX + 1))
+        result = await self.upload(url, table(2 * STAGED_ITEMS_MAX + 1))
 
         self.assertEqual(
             (result.revision, sorted(self.inventory.parts[-3:])), (7, [0, 1, 2])

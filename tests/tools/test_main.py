@@ -10,6 +10,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
+from cartnet.tools import catalogue as catalogue_tool
 from cartnet.tools.main import main
 from tests.system.clusters import free_ports
 from tests.tools.balancers import FakeBalancer, FakeShop
@@ -248,6 +249,30 @@ class MainTests(SynchronousTestCase):
         )
         self.assertEqual(out.splitlines()[1:], report)
         self.assertEqual(list(shop.items), ["B"])
+
+    def test_import_reads_the_file_once(self) -> None:
+        """It does so even if the shop's saved settings differ from cartnet.ini."""
+        self.write("operator-password", "correct horse\n")
+        apples = self.write("items.csv", "id,name,price,stock\nA,Apples,1.25,5\n")
+        shop, reads = FakeShop(), []
+        read_plan = catalogue_tool.read_plan
+        self.patch(
+            catalogue_tool, "read_plan", lambda *a: reads.append(a) or read_plan(*a)
+        )
+
+        def respond(request):
+            if request["call"] == "get_shop":
+                return {
+                    "ok": {"currency": "KWD", "decimals": 3, "timezone": "Asia/Kuwait"}
+                }
+            return shop(request)
+
+        with FakeBalancer(respond) as balancer:
+            self.configure(balancer.address)
+            status, _, err = self.run_tool("import-catalog", apples)
+
+        self.assertEqual((status, err, len(reads)), (0, "", 1))
+        self.assertEqual(shop.items["A"]["price"], 1250)
 
     def test_export(self) -> None:
         """An exported catalogue can be imported again without loss."""

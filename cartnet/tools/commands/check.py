@@ -100,8 +100,8 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _check_live(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.operator_login import operator_password
     from cartnet.ops.rehearsal import with_rehearsal
-    from cartnet.tools.operator_client import operator_password
     from cartnet.verification.live import command
 
     return command.run(

@@ -37,9 +37,9 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.operator_login import operator_password
     from cartnet.server import command_reactor
     from cartnet.tools.copy_pictures import command
-    from cartnet.tools.operator_client import operator_password
     from cartnet.tools.rehearsal import refuse_in_rehearsal
     from cartnet.tools.sample import console_url
 

@@ -45,9 +45,9 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
                 ctl.check_other_processes(configuration)
             raise
     else:
+        from cartnet.ops.operator_login import operator_password
         from cartnet.server import command_reactor
         from cartnet.tools import ctl_http
-        from cartnet.tools.operator_client import operator_password
 
         job = partial(
             ctl_http.run_command,

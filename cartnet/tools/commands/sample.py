@@ -37,9 +37,9 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
+    from cartnet.ops.operator_login import operator_password
     from cartnet.server import command_reactor
     from cartnet.tools import sample
-    from cartnet.tools.operator_client import operator_password
 
     url = parsed.url or sample.console_url(configuration)
     password = operator_password(parsed.password_file, configuration, parsed.url)

@@ -4,7 +4,6 @@ Read in this order::
 
     command.py           runs the command, and reports its progress
     copier.py            finds the links, and copies a few pictures at a time
-    shop_client.py       calls the shop's web server, with retries
     downloader.py        downloads a picture, with retries and pauses
     http_get.py          one HTTP request, with limits on size and time
 """

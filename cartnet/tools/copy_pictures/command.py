@@ -5,21 +5,63 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING, Any, Final
 
+import msgspec
 from twisted.internet.task import LoopingCall
 
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import one_line
+from cartnet.base.timeouts import IterativeSemaphore
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
+from cartnet.shop.pictures.library import Uploaded
 from cartnet.tools.copy_pictures.copier import Copier, Counts
 from cartnet.tools.copy_pictures.downloader import Downloader
-from cartnet.tools.copy_pictures.shop_client import ShopClient
+from cartnet.tools.copy_pictures.http_get import NotCopied
+from cartnet.tools.http_client import ConsoleClient, console_client, run_and_close
 from cartnet.tools.progress import show, warn
+from cartnet.web.files.upload_limits import HTTP_UPLOADS_PER_ADDRESS_MAX, PICTURES
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
+
+_RESPONSE_SECONDS: Final = 180.0
+"""The timeout for a response from the shop.
+
+It is long because an upload may queue behind other uploads, each of which may take 45
+seconds to process.
+"""
 
 _TERMINAL_SECONDS: Final = 0.25
 _LOG_SECONDS: Final = 10.0
 """The interval between lines of progress, if standard error is not a terminal."""
+
+
+class _Shop:
+    """Implements :class:`~cartnet.tools.copy_pictures.copier.Shop`."""
+
+    def __init__(self, client: ConsoleClient) -> None:
+        self._client = client
+        self._uploads = IterativeSemaphore(HTTP_UPLOADS_PER_ADDRESS_MAX)
+
+    async def call(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw:
+        return await self._client.call(name, args)
+
+    async def upload(self, data: bytes) -> str:
+        """Upload a picture, and return its name.
+
+        :raises NotCopied: if the shop rejects this picture, or reports it as damaged.
+        """
+        try:
+            async with self._uploads:
+                response = await self._client.request("POST", PICTURES, data)
+        except ApiError as error:
+            if error.code in ("bad_request", "too_large"):
+                raise NotCopied(one_line(error.message)) from None
+            raise
+        uploaded = msgspec.convert(response, Uploaded)
+        if uploaded.warning is not None:
+            raise NotCopied("the picture is damaged or incomplete")
+        return uploaded.picture
 
 
 async def run(
@@ -34,9 +76,9 @@ async def run(
         more = f" and {len(items) - 1} more" if len(items) > 1 else ""
         warn(f"{address} (item {items[0]}{more}): {cause}")
 
-    shop = ShopClient(reactor, url, password)
+    client = console_client(reactor, url, password, _RESPONSE_SECONDS, "after_login")
     downloader = Downloader(reactor, allow_private=allow_private)
-    copier = Copier(shop, downloader.download, report_failure)
+    copier = Copier(_Shop(client), downloader.download, report_failure)
     write, seconds = (
         (show, _TERMINAL_SECONDS) if sys.stderr.isatty() else (warn, _LOG_SECONDS)
     )
@@ -44,7 +86,7 @@ async def run(
     timer.clock = reactor
     timer.start(seconds, now=False)
     try:
-        await copier.run()
+        await run_and_close(client, copier.run())
     except ToolError as error:
         if not copier.counts.copied:
             raise
@@ -55,7 +97,6 @@ async def run(
     finally:
         timer.stop()
         await downloader.close()
-        await shop.close()
     return copier.counts
 
 

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 class Shop(Protocol):
-    """The interface of :class:`~cartnet.tools.copy_pictures.shop_client.ShopClient`."""
+    """The shop that receives the pictures."""
 
     async def call(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw: ...
 
@@ -73,10 +73,7 @@ class Copier:
         self._error: Exception | None = None
 
     async def run(self) -> None:
-        """Copy all linked pictures.
-
-        :raises ToolError: if the shop refuses a call, or stays unavailable.
-        """
+        """Copy all linked pictures. Stop at the first error that the shop raises."""
         await self._read_items()
         for urls in in_batches(self._items_by_url):
             found = await send(self._shop.call, FIND_PICTURE_COPIES(urls=tuple(urls)))

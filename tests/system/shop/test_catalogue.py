@@ -17,8 +17,8 @@ from tests.system.line_clients import LineClient
 from tests.tools.balancers import FakeBalancer
 
 ITEMS = 7 * STAGED_ITEMS_MAX
-REQUESTS = 14
-"""Login, currency, sales, listing, two lookups of new ids, each part, and commit."""
+REQUESTS = 15
+"""Currency, login, currency, sales, listing, two lookups, each part, and commit."""
 
 NAMES = ("สบู่มะลิอ่อน", "Синяя кружка 400", "陶瓷馬克杯藍色大號")
 """These names are short enough for 4,000 items with a picture each."""
@@ -109,7 +109,9 @@ class KilledImportTests(SynchronousTestCase):
         def relay_request(request: dict[str, Any]) -> dict[str, Any] | None:
             nonlocal count, line
             count += 1
-            if request["call"] == "login":
+            if request["id"] == 0:  # The command has opened a new connection.
+                if count > 1:
+                    line.close()
                 line = LineClient(cluster.balancers[0])
             line.request(request["call"], request["args"])
             if count == killed_at:

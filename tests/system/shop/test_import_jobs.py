@@ -109,7 +109,7 @@ class RelayedShop:
         lines: list[LineClient] = []
 
         def relay(request: dict[str, Any]) -> dict[str, Any] | None:
-            if request["call"] == "login":
+            if request["id"] == 0:  # The command has opened a new connection.
                 lines.append(LineClient(cluster.balancers[0]))
             lines[-1].request(request["call"], request["args"])
             action = pending.pop((request["call"], request["args"].get("part")), None)
