@@ -11,7 +11,6 @@ import gettext
 import io
 import re
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
@@ -157,7 +156,11 @@ def read_po_file(path: Path, locale: Locale) -> Catalog:
     """Parse a file, and explain the mistakes that Babel's errors leave unclear."""
     from babel.messages.pofile import PoFileError, read_po
 
-    text = _decode(path.read_bytes())
+    try:
+        # The header's charset is ignored, because editors do not update it.
+        text = path.read_bytes().decode("utf-8-sig")
+    except UnicodeDecodeError:
+        raise ValueError("its encoding is not UTF-8; save the file as UTF-8") from None
     # msginit leaves this placeholder for a language that it does not know.
     if "nplurals=INTEGER" in text:
         raise ValueError("fill in the Plural-Forms header, or delete that line")
@@ -172,18 +175,6 @@ def read_po_file(path: Path, locale: Locale) -> Catalog:
         ) from None
     po.charset = "utf-8"
     return po
-
-
-def _decode(content: bytes) -> str:
-    """Decode the bytes of a ``.po`` file.
-
-    UTF-8 is tried first, because editors do not update the header's ``charset``.
-    """
-    declared = re.findall(r"charset=([\w-]+)", content.decode("latin-1"))
-    for encoding in ("utf-8-sig", *declared[:1]):
-        with suppress(UnicodeError, LookupError):
-            return content.decode(encoding)
-    raise ValueError("its encoding is unknown; save the file as UTF-8")
 
 
 @lru_cache(32)

@@ -99,7 +99,7 @@ def test_wrong_plural_forms_are_reported(
     [
         ("utf-8-sig", "UTF-8", True),
         ("utf-8", "ASCII", True),  # The header of msginit in the C locale.
-        ("latin-1", "ISO-8859-1", True),
+        ("latin-1", "ISO-8859-1", False),
         ("latin-1", "UTF-8", False),
         ("utf-16", "UTF-8", False),
     ],

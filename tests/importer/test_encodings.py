@@ -1,14 +1,19 @@
-"""A guessed encoding is right, or comes with a warning that leads to the right one."""
+"""A guessed encoding always comes with sample words, and a choice corrects it."""
 
 from __future__ import annotations
+
+import io
+import sys
 
 import pytest
 
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.rows.encodings import (
     COMMON_ENCODING_NAMES,
+    choose_encoding,
     parse_encoding,
 )
+from cartnet.importer.rows.errors import UnreadableFile
 from tests.importer.files import items, parse
 
 
@@ -45,12 +50,37 @@ def test_other_code_pages_are_recognised(encoding, names):
         "Crème brûlée, Théière à fleurs",
         "Jamón ibérico, Piña, Azúcar",
         "Categorías, Lámpara",
-        "Mug £5, Café table",
     ],
 )
-def test_western_text_needs_no_warning(names):
+def test_western_text_is_read_with_a_warning(names):
     data = price_list(names, "cp1252")
-    assert (read_names(data), parse(data).notices) == (names, [])
+    (notice,) = parse(data).notices
+    assert (read_names(data), notice.warning) == (names, True)
+    assert "read as Windows-1252" in notice.text
+
+
+@pytest.mark.parametrize(
+    ("encoding", "names", "telling"),
+    [
+        ("cp1252", "Mug £5, Café table", "£5"),
+        ("cp1254", "Çay bardağı, şık", "bardağı"),
+        ("cp1250", f"{'Lange Namen ' * 6}Dětská čepice", "Dětská"),
+        ("cp850", "Mágico", "Mágico"),  # Its á is a no-break space on Windows.
+        ("mac-cyrillic", "Свеча белая", "Свеча"),
+    ],
+)
+def test_wrong_guess_is_shown_and_a_choice_corrects_it(encoding, names, telling):
+    """chardet misreads most of these."""
+    data = price_list(names, encoding)
+    guess, doubt = choose_encoding(io.BytesIO(data), None)
+    as_guessed = telling.encode(encoding).decode(guess).replace("\xa0", " ")
+    assert as_guessed in doubt.text
+
+    (notice,) = parse(data, ImportOptions(encoding=encoding)).notices
+
+    assert telling in read_names(data, encoding)
+    assert telling in notice.text
+    assert (notice.warning, notice.options) == (False, {})
 
 
 @pytest.mark.parametrize(
@@ -84,9 +114,56 @@ def test_offered_encodings_can_be_chosen(name):
     assert (parsed.sheet.encoding, parsed.item_count) == (name, 1)
 
 
-def test_warning_quotes_the_part_of_a_long_cell_that_differs():
-    data = price_list(f"{'Lange Namen ' * 6}Dětská čepice", "cp1250")
-    assert 'gives "Dětská", "čepice".' in parse(data).notices[0].text
+def test_warning_quotes_five_words_with_different_letters():
+    data = price_list("Käse, Säge, Öl, Tür, Maß, Café, Crème, 5\xa0€", "cp1252")
+    _, doubt = choose_encoding(io.BytesIO(data), "cp1252")
+    assert doubt.sample.words == ("Käse", "Öl", "Tür", "Maß", "Café")
+
+
+@pytest.mark.parametrize(
+    "encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"]
+)
+@pytest.mark.parametrize("names", ["Mug", "Käse, Свеча белая"])
+def test_unicode_needs_no_warning(encoding, names):
+    data = price_list(names, encoding)
+    for chosen in (None, parse_encoding(encoding), encoding[:6].rstrip("-")):
+        assert parse(data, ImportOptions(encoding=chosen)).notices == []
+        assert read_names(data, chosen) == names
+
+
+def test_utf_8_does_not_load_chardet(monkeypatch):
+    monkeypatch.setitem(sys.modules, "chardet", None)
+    assert read_names(price_list("Käse", "utf-8")) == "Käse"
+
+
+@pytest.mark.parametrize("end", [bytes(500), b"\x1a"], ids=["padding", "DOS"])
+def test_file_that_looks_binary_is_read_as_utf_8_or_as_chosen(end):
+    assert read_names(price_list("Käse", "utf-8") + end) == "Käse"
+    legacy = price_list("Käse", "cp850") + end
+    with pytest.raises(UnreadableFile, match="encoding: choose another"):
+        read_names(legacy)
+    assert read_names(legacy, "cp850") == "Käse"
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        price_list("Käse", "utf-8") + b"9;Mug \x96;5,00\n",
+        price_list('<meta charset="windows-1252">, Свеча белая', "cp1251"),
+        price_list("Mug, " * 30_000 + "Käse", "cp1252"),
+    ],
+    ids=["stray byte", "misleading tag", "late letter"],
+)
+def test_odd_file_is_not_read_silently(data):
+    encoding, doubt = choose_encoding(io.BytesIO(data), None)
+    assert doubt.sample.name in COMMON_ENCODING_NAMES
+    assert doubt.sample.words[0] in data.decode(encoding)
+
+
+def test_feed_that_declares_iso_8859_1_may_have_a_euro_sign():
+    feed = '<?xml version="1.0" encoding="ISO-8859-1"?><rss>£5 or 6€</rss>'
+    _, doubt = choose_encoding(io.BytesIO(feed.encode("cp1252")), None)
+    assert (doubt.sample.name, doubt.sample.words) == ("Windows-1252", ("£5", "6€"))
 
 
 @pytest.mark.parametrize("odd", ["Silk èpil", "It´s Tivùsat"])

@@ -10,7 +10,7 @@ from struct import pack
 import pytest
 
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.sheets import read_sheets
+from cartnet.importer.rows.sheets import find_encoding_doubt, read_sheets
 from cartnet.importer.rows.workbooks import IMPORT_WORKBOOK_BYTES_MAX
 from cartnet.web.files.plan_runners import needs_child
 
@@ -48,7 +48,7 @@ def test_each_version_is_read_as_a_workbook(version):
     data = build(ROWS, version)
     [(sheet, rows)] = read(data)
     assert rows == [["Name", "Price"], ["Caño €", Decimal("8.59")], ["007", ""]]
-    assert (sheet.encoding, sheet.encoding_doubt) == ("Windows-1252", None)
+    assert sheet.encoding == sheet.encoding_doubt.sample.name == "Windows-1252"
     assert needs_child(io.BytesIO(data))
 
 
@@ -76,19 +76,21 @@ def test_hidden_rows_are_found():
 
 
 @pytest.mark.parametrize(
-    ("code_page", "chosen", "has_doubt"),
+    ("code_page", "chosen", "is_guess"),
     [
         (1250, None, False),
         (None, "cp1250", False),
-        (1252, "cp1250", True),
+        (1252, "cp1250", False),
         *((unusable, None, True) for unusable in (None, 0, 367, 1200)),
     ],
 )
-def test_encoding_is_chosen_declared_or_detected(code_page, chosen, has_doubt):
+def test_encoding_is_chosen_declared_or_detected(code_page, chosen, is_guess):
     data = build([[POLISH.encode("cp1250")]], code_page=code_page)
     [(sheet, rows)] = read(data, chosen)
     assert rows == [[POLISH]]
-    assert bool(sheet.encoding_doubt) == has_doubt
+    assert sheet.encoding_doubt == find_encoding_doubt(io.BytesIO(data), chosen)
+    assert "Łyżka" in sheet.encoding_doubt.sample.words
+    assert bool(sheet.encoding_doubt.alternative) == is_guess
 
 
 @pytest.mark.parametrize("chosen", ["utf-8", "utf-16"])

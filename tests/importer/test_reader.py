@@ -104,7 +104,7 @@ class ReadFileTests(SynchronousTestCase):
         for encoding, name in (
             ("cp1250", "Příšerně žluťoučký kůň"),
             ("cp1251", "Большая кружка с крышкой"),
-            ("cp1254", "Çay bardağı, şık"),
+            ("cp1254", "Işıklı çay bardağı, kaşık"),
             ("cp932", "マグカップ、青い"),
         ):
             text = "id;name;price\n" + "".join(f"{n};{name} {n};5\n" for n in range(9))

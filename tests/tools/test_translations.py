@@ -32,11 +32,11 @@ def test_built_in_languages_are_complete(
         assert source in new.read_text("utf-8")
 
 
-def test_latin_1_file_is_rewritten_as_utf_8(tmp_path: Path) -> None:
+def test_header_of_latin_1_is_rewritten_as_utf_8(tmp_path: Path) -> None:
     """The update adds texts with characters that Latin-1 lacks, such as "…"."""
     path = tmp_path / "it.po"
     header = 'msgid ""\nmsgstr "Content-Type: text/plain; charset=ISO-8859-1\\n"\n'
-    path.write_text(header + 'msgid "City"\nmsgstr "Città"\n', "latin-1")
+    path.write_text(header + 'msgid "City"\nmsgstr "Città"\n', "utf-8")
     template = Catalog()
     for text in ("City", "Saving…"):
         template.add(text)

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import codecs
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 from functools import partial
 from typing import IO, Final
 
@@ -16,7 +14,6 @@ from cartnet.importer.rows.sheets import Sheet, TextFile
 from cartnet.importer.rows.xml_records import check_depth, parse_records
 
 _ROOT: Final = re.compile(r"<(\w+:)?(rss|feed|RDF|channel)[\s>]")
-_DECLARED_ENCODING: Final = re.compile(r"<\?xml[^<>]*encoding=[\"']([\w-]+)")
 
 _PRODUCT_ELEMENTS: Final = ("item", "entry")
 _LIST_ELEMENT: Final = "additional_image_link"
@@ -32,25 +29,9 @@ def read_feed(text: TextFile) -> Sheet:
             "the file is a web page or an XML document, not a table or a product"
             " feed: save it as CSV or as a workbook"
         )
-    encoding, doubt = text.encoding, text.encoding_doubt
-    declared = _declared_encoding(text.head, encoding)
-    if declared and not text.is_encoding_chosen:
-        encoding, doubt = declared, None
-    read = partial(_rows, text.file, encoding)
-    return Sheet("XML", display_name(encoding), read, is_xml=True, encoding_doubt=doubt)
-
-
-def _declared_encoding(head: str, detected: str) -> str | None:
-    """Return the encoding that a feed declares, unless Unicode has been detected."""
-    declared = _DECLARED_ENCODING.search(head[:1_000])
-    if declared and not detected.startswith("utf"):
-        with suppress(LookupError):
-            name = codecs.lookup(declared[1]).name
-            if name.startswith(
-                ("cp", "iso8859-", "koi8", "gb", "shift", "euc", "big5")
-            ):
-                return "cp1252" if name == "iso8859-1" else name
-    return None
+    read = partial(_rows, text.file, text.encoding)
+    encoding = display_name(text.encoding)
+    return Sheet("XML", encoding, read, is_xml=True, encoding_doubt=text.encoding_doubt)
 
 
 def _rows(file: IO[bytes], encoding: str) -> Iterator[tuple[int, list[str]]]:

@@ -200,8 +200,9 @@ class FileReader:
 
     def _file_notices(self) -> Iterator[Notice]:
         if doubt := self.chosen[0].sheet.encoding_doubt:
-            options = {"encoding": doubt.alternative} if doubt.alternative else {}
-            yield Notice(doubt.text, options, warning=True)
+            options = {"encoding": doubt.alternative.name} if doubt.alternative else {}
+            is_settled = self._options.encoding and not doubt.alternative
+            yield Notice(doubt.text, options, warning=not is_settled)
         if self.skipped:
             yield Notice(
                 "These sheets were left out, because they have other values for SKUs of"

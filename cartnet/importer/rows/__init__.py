@@ -14,8 +14,7 @@ Read in this order::
 
     sheets.py       detects the file's format, and yields its sheets and their rows
     errors.py       the error that rejects a whole file
-    encodings.py    detects the encoding of a text file
-    code_pages.py   guesses which legacy code page a text is in
+    encodings.py    decodes a text file, and picks the words that show a wrong guess
     csv_rows.py     splits CSV into cells
     workbooks.py    reads Excel and LibreOffice workbooks
     old_excel.py    reads the files of Excel 2 to 4

@@ -1,4 +1,8 @@
-"""Detects the encoding of a text file, including legacy Windows and Mac code pages."""
+"""Turns a file's bytes into text, and shows the user what a guessed encoding gives.
+
+Only Unicode can be recognised for certain. A table has too few accented letters to tell
+the legacy encodings apart, so any other file comes with sample words to check.
+"""
 
 from __future__ import annotations
 
@@ -6,59 +10,93 @@ import codecs
 import re
 from collections.abc import Iterator
 from functools import partial
-from itertools import chain
+from itertools import islice
 from typing import IO, Final, NamedTuple
 
-from cartnet.importer.rows.code_pages import guess_code_page
-from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.text import quoted
+import msgspec
 
-IMPORT_ENCODING_SAMPLE_BYTES: Final = 64 * 1024
-"""The number of bytes that are sampled to detect a file's encoding."""
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.text import printable, quoted
 
 _CHUNK_BYTES: Final = 256 * 1024
+_BLOCK_BYTES: Final = 4096
 
-_BYTE_ORDER_MARKS: Final = (
-    (codecs.BOM_UTF8, "utf-8"),
-    (codecs.BOM_UTF32_LE, "utf-32-le"),
-    (codecs.BOM_UTF32_BE, "utf-32-be"),
-    (codecs.BOM_UTF16_LE, "utf-16-le"),
-    (codecs.BOM_UTF16_BE, "utf-16-be"),
+_EXCERPT_BLOCKS: Final = 50
+"""More than the 200,000 bytes that chardet reads, so it allows for a cut character."""
+
+_DETECTED: Final = (
+    *("ascii", "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"),
+    *("utf-32", "utf-32-le", "utf-32-be"),
+    *(f"cp{number}" for number in range(1250, 1259)),
+    *("cp874", "cp932", "cp949", "gb18030", "big5", "euc_jp", "koi8-r", "mac-roman"),
+    *("iso8859-1", "iso8859-2", "iso8859-7", "iso8859-15"),
+    *("cp737", "cp850", "cp852", "cp857", "cp866"),
 )
-"""Byte order marks. UTF-32 comes first, because its mark starts with UTF-16's."""
+"""The encodings that chardet chooses from. Each further one causes wrong guesses."""
+
+_READ_AS: Final = {"ascii": "utf-8", "utf-8-sig": "utf-8", "iso8859-1": "cp1252"}
+"""The codecs for some of chardet's answers. Browsers also read ISO 8859-1 like this."""
 
 _DISPLAY_NAMES: Final = {
-    "utf-8": "UTF-8",
     "utf-16-le": "UTF-16",
     "utf-16-be": "UTF-16",
     "utf-32-le": "UTF-32",
     "utf-32-be": "UTF-32",
-    "mac_roman": "Macintosh",
     "mac-roman": "Macintosh",
     "cp850": "MS-DOS",
+    "big5hkscs": "BIG5",
+    "euc_jis_2004": "EUC_JP",
 }
 
 COMMON_ENCODING_NAMES: Final = (
     *("UTF-8", "UTF-16", *(f"Windows-{number}" for number in range(1250, 1259))),
-    *("ISO8859-2", "ISO8859-15", "KOI8-R", "Macintosh", "MS-DOS", "CP852", "CP866"),
-    *("CP874", "CP932", "CP949", "GB18030", "BIG5"),
+    *("ISO8859-2", "ISO8859-7", "ISO8859-15", "KOI8-R", "Macintosh", "MAC-CYRILLIC"),
+    *("MS-DOS", "CP737", "CP852", "CP857", "CP866"),
+    *("CP874", "CP932", "EUC_JP", "CP949", "GB18030", "BIG5"),
 )
-"""The encodings that the import page offers."""
+"""The encodings that the upload pages offer."""
 
 _CHARACTER_SET: Final = re.compile(
     r"utf-(8|16|32)|cp\d|iso8859-|koi8-|mac-|gb|big5|shift_jis|euc_|tis-|ascii"
 )
 """Matches Python's codecs for character sets, but not others such as ``base64``."""
 
-_FOREIGN_WORD: Final = re.compile(rb'[A-Za-z]{0,15}[\x80-\xff][^\s;,|"<>]*')
-_WORDS_QUOTED: Final = 3
+_WORD: Final = re.compile(r'[^\s;,|"<>]{1,30}', re.ASCII)
+_WORDS_SHOWN_MAX: Final = 5
+
+
+class EncodingSample(msgspec.Struct, frozen=True):
+    """An encoding, with some words of the file as they are read in it.
+
+    :ivar name: A value of the parameter ``encoding``.
+    :ivar words: Up to five words that are not ASCII. If they look wrong, upload the
+        file with another ``encoding``.
+    """
+
+    name: str
+    words: tuple[str, ...]
 
 
 class EncodingDoubt(NamedTuple):
-    """A warning that a file's letters may be wrong, and the encoding to try instead."""
+    """The words by which the user can check a file's encoding.
 
-    text: str
-    alternative: str | None
+    :ivar alternative: the same words in the next likeliest encoding, if there is one.
+    """
+
+    sample: EncodingSample
+    alternative: EncodingSample | None
+
+    @property
+    def text(self) -> str:
+        """The doubt as sentences for the user."""
+        text = (
+            f"The file was read as {self.sample.name}, which gives"
+            f" {', '.join(map(quoted, self.sample.words))}. If that is wrong, choose"
+            " another encoding."
+        )
+        if other := self.alternative:
+            text += f" {other.name} would give {quoted(other.words[0])}."
+        return text
 
 
 def parse_encoding(name: str) -> str:
@@ -79,30 +117,28 @@ def parse_encoding(name: str) -> str:
 
 
 def choose_encoding(
-    file: IO[bytes], chosen: str | None, declared: str | None = None
+    file: IO[bytes], chosen: str | None
 ) -> tuple[str, EncodingDoubt | None]:
-    """Return the name of the codec for a text file, and any doubt about it.
+    """Return the name of a text file's codec, and a doubt unless the file is Unicode.
+
+    A file that does not look like text gets UTF-8, so :func:`decode` will refuse it.
 
     :param chosen: the codec that the user has chosen, if any.
-    :param declared: the codec that the file itself names, if any.
-    :raises UnreadableFile: if the file is not text.
     """
-    unicode = _detect_unicode(file)
-    chosen = chosen or declared
-    if chosen in ("utf-16", "utf-32"):
-        has_byte_order = unicode is not None and unicode.startswith(chosen)
-        return str(unicode) if has_byte_order else f"{chosen}-le", None
-    if chosen is not None:
-        # Check the user's choice too: it may have been made for an earlier file, and
-        # not fit this one.
-        rival = unicode or declared
-        sample = b"" if rival in (None, chosen) else _sample(file)
-        return chosen, _doubt(sample, chosen, rival) if sample else None
-    if unicode is not None:
-        return unicode, None
-    sample = _sample(file)
-    encoding, is_certain, rival = guess_code_page(sample)
-    return encoding, None if is_certain else _doubt(sample, encoding, rival)
+    excerpt = _read_excerpt(file)
+    # UTF-16 can be valid as UTF-8 too, but it has null bytes.
+    is_utf8 = b"\0" not in excerpt and _is_utf8(file)
+    guesses = ["utf-8"] if is_utf8 else _guess_encodings(excerpt)
+    best = guesses[0] if guesses else "utf-8"
+    is_unicode = bool(guesses) and best.startswith("utf")
+    encoding = chosen or best
+    if chosen in ("utf-16", "utf-32"):  # These names do not give the byte order.
+        encoding = best if best.startswith(chosen) else f"{chosen}-le"
+    if is_unicode and display_name(encoding) == display_name(best):
+        return encoding, None
+    # Only Unicode contradicts a choice, which may have been made for an earlier file.
+    rivals = guesses if is_unicode or not chosen else []
+    return encoding, _find_doubt(excerpt, encoding, rivals)
 
 
 def display_name(encoding: str) -> str:
@@ -128,7 +164,8 @@ def decode(file: IO[bytes], encoding: str) -> Iterator[str]:
         position = file.tell() - len(error.object) + error.start + 1
         raise UnreadableFile(
             f"the file was read as {display_name(encoding)}, but byte {position} is not"
-            " valid in that encoding: choose another, or save the file again as UTF-8"
+            " valid in that encoding: choose another, or save the table as .xlsx or as"
+            " CSV in UTF-8"
         ) from None
 
 
@@ -138,65 +175,67 @@ def read_chunks(file: IO[bytes]) -> Iterator[bytes]:
     return iter(partial(file.read, _CHUNK_BYTES), b"")
 
 
-def _detect_unicode(file: IO[bytes]) -> str | None:
-    """Return the codec of a file that is in UTF-8, UTF-16 or UTF-32."""
+def _read_excerpt(file: IO[bytes]) -> bytes:
+    """Return a file's first block, and the next blocks that are not ASCII."""
     file.seek(0)
-    head = file.read(IMPORT_ENCODING_SAMPLE_BYTES)
-    for mark, encoding in _BYTE_ORDER_MARKS:
-        if head.startswith(mark):
-            return encoding
-    if (utf16 := _detect_utf16(head)) is not None:
-        return utf16
+    blocks = iter(partial(file.read, _BLOCK_BYTES), b"")
+    first = next(blocks, b"")
+    others = (block for block in blocks if not block.isascii())
+    return first + b"".join(islice(others, _EXCERPT_BLOCKS))
+
+
+def _is_utf8(file: IO[bytes]) -> bool:
     try:
         for _ in decode(file, "utf-8"):
             pass
     except UnreadableFile:
+        return False
+    return True
+
+
+def _guess_encodings(excerpt: bytes) -> list[str]:
+    """Return the codecs that fit, the likeliest first. Binary data has none."""
+    import chardet  # Its first use takes 150 ms and 37 MB.
+
+    guesses = chardet.detect_all(
+        excerpt,
+        ignore_threshold=True,
+        include_encodings=_DETECTED,
+        compat_names=False,
+        prefer_superset=False,
+        no_match_encoding=None,
+    )
+    names = filter(None, (guess["encoding"] for guess in guesses))
+    return [_READ_AS.get(name, name) for name in names]
+
+
+def _find_doubt(excerpt: bytes, codec: str, rivals: list[str]) -> EncodingDoubt | None:
+    """Pick the words that best show whether a codec is right. ASCII has none."""
+
+    def read_as(other: str, word: str) -> str:
+        return word.encode(codec, "replace").decode(other, "replace")
+
+    text = excerpt.decode(codec, "replace")
+    words = [word for word in dict.fromkeys(_WORD.findall(text)) if not word.isascii()]
+    if not words:
         return None
-    return "utf-8"
+    rival = next((r for r in rivals if excerpt.decode(r, "replace") != text), None)
+    if rival:
+        words.sort(key=lambda word: read_as(rival, word) == word)
+    shown = list(islice(_with_new_letters(words), _WORDS_SHOWN_MAX))
+    others = _sample(rival, [read_as(rival, word) for word in shown]) if rival else None
+    return EncodingDoubt(_sample(codec, shown), others)
 
 
-def _detect_utf16(head: bytes) -> str | None:
-    """Detect UTF-16 without a byte order mark, from its alternating zero bytes."""
-    pairs = len(head) // 2
-    if pairs and head[1::2].count(0) > 0.6 * pairs > 10 * head[::2].count(0):
-        return "utf-16-le"
-    if pairs and head[::2].count(0) > 0.6 * pairs > 10 * head[1::2].count(0):
-        return "utf-16-be"
-    return None
+def _sample(codec: str, words: list[str]) -> EncodingSample:
+    shown = (printable(word.replace("\N{NO-BREAK SPACE}", " ")) for word in words)
+    return EncodingSample(display_name(codec), tuple(shown))
 
 
-def _sample(file: IO[bytes]) -> bytes:
-    """Return the first lines that contain non-ASCII bytes."""
-    sample = rest = b""
-    for chunk in chain(read_chunks(file), [b"\n"]):
-        # Keep lines whole, because a character can take several bytes.
-        data = rest + chunk.replace(b"\0", b"")
-        end = max(data.rfind(b"\n"), data.rfind(b"\r")) + 1 or len(data)
-        rest = data[end:]
-        for line in () if data.isascii() else data[:end].splitlines(keepends=True):
-            if not line.isascii() and len(sample) < IMPORT_ENCODING_SAMPLE_BYTES:
-                sample += line
-        if len(sample) >= IMPORT_ENCODING_SAMPLE_BYTES:
-            break
-    return sample
-
-
-def _doubt(sample: bytes, encoding: str, rival: str | None) -> EncodingDoubt:
-    """Build a warning that quotes some words, so the user can check the encoding."""
-    # Without a rival, prefer the words that the likeliest other code page would change.
-    other = rival or ("cp1250" if encoding == "cp1252" else "cp1252")
-    readings = [
-        [word.decode(each, errors="replace") for each in (encoding, other)]
-        for word in dict.fromkeys(_FOREIGN_WORD.findall(sample))
-    ]
-    differing = [pair for pair in readings if pair[0] != pair[1]]
-    pairs = (differing if differing or rival else readings)[:_WORDS_QUOTED]
-    words, others = (", ".join(quoted(pair[at]) for pair in pairs) for at in (0, 1))
-    text = f"The file was read as {display_name(encoding)}"
-    if not pairs:
-        return EncodingDoubt(f"{text}. Check its accented letters.", None)
-    text += f", which gives {words}."
-    if rival is None:
-        return EncodingDoubt(f"{text} If that is wrong, choose another encoding.", None)
-    name = display_name(rival)
-    return EncodingDoubt(f"{text} Should that be {others}, as in {name}?", name)
+def _with_new_letters(words: list[str]) -> Iterator[str]:
+    """Yield the words with a character that is neither ASCII nor in an earlier word."""
+    seen = set(map(chr, range(128)))
+    for word in words:
+        if not seen.issuperset(word):
+            seen.update(word)
+            yield word

@@ -43,7 +43,7 @@ class OldWorkbook:
         self._book = book = _open(data)
         check_sheet_count(book.nsheets)
         self.encoding, self.encoding_doubt = choose_encoding(
-            io.BytesIO(_all_text(book)), chosen, _declared_encoding(book)
+            io.BytesIO(_all_text(book)), chosen or _declared_encoding(book)
         )
         self._sheets = {self._decode(each.name): each for each in book.sheets()}
 

@@ -110,7 +110,6 @@ class TextFile(NamedTuple):
     head: str
     encoding: str
     encoding_doubt: EncodingDoubt | None
-    is_encoding_chosen: bool
 
 
 def _reject_xml(_: TextFile) -> Sheet:
@@ -169,6 +168,16 @@ def read_sheets(
         )
 
 
+def find_encoding_doubt(file: IO[bytes], chosen: str | None) -> EncodingDoubt | None:
+    """Return the doubt that a file's sheets have, even if it is no usable table."""
+    if not is_workbook(file):
+        return choose_encoding(file, chosen)[1]
+    if is_old_excel(file):
+        with suppress(UnreadableFile):
+            return OldWorkbook(read_workbook_bytes(file), chosen).encoding_doubt
+    return None
+
+
 def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
     workbook = OldWorkbook(data, chosen)
     for name in workbook.sheet_names():
@@ -192,7 +201,7 @@ def _open_text(file: IO[bytes], chosen: str | None) -> TextFile:
     # A wrong encoding is reported later, when the rows are read.
     with suppress(UnreadableFile):
         head = next(decode(file, encoding))
-    return TextFile(file, head, encoding, doubt, bool(chosen))
+    return TextFile(file, head, encoding, doubt)
 
 
 def _csv_sheet(

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 import msgspec
 
+from cartnet.importer.rows.encodings import EncodingSample
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import SCIENTIFIC_ID, printable, shorten
 from cartnet.importer.uploads import discount_rows
@@ -38,6 +39,7 @@ class DiscountReport(msgspec.Struct):
     :ivar imported: False for a preview.
     :ivar has_unclear_minimums: Whether the file has minimums whose meaning the owner
         must confirm.
+    :ivar encoding: The encoding to check, or null for Unicode or a modern workbook.
     """
 
     discounts: list[Discount]
@@ -45,6 +47,7 @@ class DiscountReport(msgspec.Struct):
     notices: list[str]
     imported: bool = False
     has_unclear_minimums: bool = False
+    encoding: EncodingSample | None = None
 
     def skip(self, code: str, reason: str) -> None:
         self.skipped.setdefault(reason, []).append(printable(shorten(code, 60)))
@@ -57,11 +60,12 @@ def plan_upload(
     now: float,
     trusts_minimums: bool,
     highest_price: int | None,
+    encoding: str | None = None,
 ) -> DiscountReport | UnreadableFile:
     """Return the preview of an upload, or why the file is of no use."""
     remarks: Remarks = defaultdict(dict)
     try:
-        found = discount_rows.read_rows(data, remarks)
+        found = discount_rows.read_rows(data, encoding, remarks)
         rows = list(islice(found, DISCOUNT_ROWS_MAX + 1))
     except UnreadableFile as error:
         return UnreadableFile(str(error))

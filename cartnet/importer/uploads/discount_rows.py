@@ -73,11 +73,14 @@ _REQUIREMENTS: Final = (
 """The pattern that each column must match unless it is empty, and the reason if not."""
 
 
-def read_rows(data: bytes, remarks: Remarks) -> Iterator[Cells]:
+def read_rows(data: bytes, encoding: str | None, remarks: Remarks) -> Iterator[Cells]:
     """Yield each code's cells, and add the file's other texts to ``remarks``."""
     if not is_wxr(data):
         sheet = None
-        for sheet in read_sheets(BytesIO(data), is_title=lambda t: bool(column_of(t))):
+        sheets = read_sheets(
+            BytesIO(data), encoding, is_title=lambda t: bool(column_of(t))
+        )
+        for sheet in sheets:
             yield from TableReader(sheet, remarks).read()
         if sheet:  # Any sheet gives the comments of the whole workbook.
             remarks["Comments"] = {clean_cell(text): [] for text in sheet.comments()}

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
+from cartnet.importer.rows.encodings import EncodingSample
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import printable, shorten
 from cartnet.importer.rows.wxr import is_wxr
@@ -48,10 +49,12 @@ class RedirectProblem(msgspec.Struct, frozen=True):
 
 
 class RedirectReport(msgspec.Struct, frozen=True):
-    """The result of uploading a file of redirects.
+    """The result or the preview of uploading a file of redirects.
 
     :ivar skipped: The first 100 rows that were left out.
     :ivar warnings: The first 100 rows that were stored, but lead to no page.
+    :ivar imported: False for a preview.
+    :ivar encoding: The encoding to check, or null for Unicode or a modern workbook.
     """
 
     added: int
@@ -61,6 +64,8 @@ class RedirectReport(msgspec.Struct, frozen=True):
     skipped_count: int
     warnings: tuple[RedirectProblem, ...]
     warnings_count: int
+    imported: bool = False
+    encoding: EncodingSample | None = None
 
 
 class Chain(msgspec.Struct, frozen=True, gc=False):
@@ -102,11 +107,15 @@ class RedirectPlan(NamedTuple):
 
 
 def plan_upload(
-    data: bytes, hosts: Collection[str], stored: Iterable[Redirect], other_sites: bool
+    data: bytes,
+    hosts: Collection[str],
+    stored: Iterable[Redirect],
+    other_sites: bool,
+    encoding: str | None = None,
 ) -> RedirectPlan | UnreadableFile:
     """Return the redirects to store and the report, or why the file is of no use."""
     try:
-        rows = read_redirects(data, hosts, other_sites)
+        rows = read_redirects(data, hosts, other_sites, encoding)
     except UnreadableFile as error:
         return UnreadableFile(str(error))
     before = {digest_of(each.source): each.target for each in stored}

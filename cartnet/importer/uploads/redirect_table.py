@@ -113,16 +113,22 @@ class _BadRow(Exception):
 
 
 def read_redirects(
-    data: bytes, own_hosts: Collection[str], other_sites: bool
+    data: bytes,
+    own_hosts: Collection[str],
+    other_sites: bool,
+    encoding: str | None = None,
 ) -> list[TableRow]:
     """Return the redirects in a file's visible sheets, one for each row.
 
     :param own_hosts: the host names of this shop. A redirect's new address may be a
         full URL if its host is one of these, or occurs among the file's old addresses.
     :param other_sites: whether to accept the URLs of other hosts too, as they are.
+    :param encoding: the codec that the user has chosen, if any.
     :raises UnreadableFile: if the file cannot be read, or has no redirects.
     """
-    sheets = read_sheets(BytesIO(data), is_title=is_known_title, read_xml=read_feed)
+    sheets = read_sheets(
+        BytesIO(data), encoding, is_title=is_known_title, read_xml=read_feed
+    )
     all_cells = (
         cells for sheet in sheets if not sheet.is_hidden for cells in _find_cells(sheet)
     )

@@ -99,9 +99,11 @@ class ReviewPlan(NamedTuple):
     report: ReviewUploadReport
 
 
-def plan_upload(data: bytes, zone: str, now: float) -> ReviewPlan | UnreadableFile:
+def plan_upload(
+    data: bytes, zone: str, now: float, encoding: str | None = None
+) -> ReviewPlan | UnreadableFile:
     """Return the reviews of a file, or why the file is of no use."""
-    file = ReviewFile(data)
+    file = ReviewFile(data, encoding)
     try:
         rows = list(islice(file.read(), REVIEW_ROWS_MAX + 1))
     except UnreadableFile as error:

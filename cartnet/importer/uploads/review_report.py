@@ -6,6 +6,8 @@ from typing import Final
 
 import msgspec
 
+from cartnet.importer.rows.encodings import EncodingSample
+
 SKIPPED_REVIEWS_SHOWN_MAX: Final = 100
 """The most rows that the report on an upload of reviews names for each reason."""
 
@@ -42,6 +44,7 @@ class ReviewUploadReport(msgspec.Struct):
     :ivar known: The number of reviews that were uploaded before, and stay as they are.
     :ivar examples: The first new reviews.
     :ivar notices: Sentences about what the owner should check.
+    :ivar encoding: The encoding to check, or null for Unicode or a modern workbook.
     """
 
     imported: bool
@@ -50,6 +53,7 @@ class ReviewUploadReport(msgspec.Struct):
     examples: list[ExampleReview]
     skipped: list[SkippedReviews]
     notices: list[str]
+    encoding: EncodingSample | None = None
 
     def skip(self, reason: str, place: str) -> None:
         rows = next((each for each in self.skipped if each.reason == reason), None)

@@ -83,12 +83,14 @@ class CommentRow(NamedTuple):
 class ReviewFile:
     """Reads an export's reviews, and records the parts that it leaves unread.
 
+    :ivar encoding: The codec that the user has chosen, if any.
     :ivar variations: The SKUs or ids of a product's variations, by its post id.
     :ivar unread_rows: The places of the rows above a table's titles.
     :ivar unread_columns: The titles of the unknown columns that have a value.
     """
 
     data: bytes
+    encoding: str | None
     notices: list[str] = field(default_factory=list)
     variations: dict[str, list[str]] = field(default_factory=lambda: defaultdict(list))
     unread_rows: list[str] = field(default_factory=list)
@@ -103,7 +105,8 @@ class ReviewFile:
         if is_wxr(self.data):
             yield from self._read_comments()
             return
-        for sheet in read_sheets(BytesIO(self.data), is_title=review_columns.is_title):
+        file = BytesIO(self.data)
+        for sheet in read_sheets(file, self.encoding, is_title=review_columns.is_title):
             if sheet.is_hidden:
                 self.notices.append(
                     f"The hidden sheet {quoted(sheet.name)} is not read."
@@ -160,11 +163,6 @@ class ReviewFile:
             self.unread_rows += above[:-1]
         elif sheet.name:
             self.notices.append(f"The sheet {quoted(sheet.name)} has no reviews.")
-        if sheet.encoding_doubt:
-            self.notices.append(
-                f"The file was read as {sheet.encoding}. If letters look wrong in the"
-                " preview, save it as CSV UTF-8."
-            )
 
     def _begin_table(self, row: list[str]) -> _Table | None:
         """Return the table that a row of titles begins, or None for any other row."""

@@ -48,6 +48,7 @@ from typing import TYPE_CHECKING, Final, Literal
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.importer.rows.encodings import EncodingSample
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_letters
 from cartnet.importer.rows.sheets import Cell, Sheet, read_sheets
@@ -141,6 +142,7 @@ class ShipmentReport(msgspec.Struct):
     :ivar orders: The number of orders that the file ships or adds a parcel to.
     :ivar imported: False for a preview.
     :ivar skipped_warnings: The number of orders that only ``skip_warnings`` keeps back.
+    :ivar encoding: The encoding to check, or null for Unicode or a modern workbook.
     """
 
     columns: dict[str, str]
@@ -150,9 +152,12 @@ class ShipmentReport(msgspec.Struct):
     orders: int = 0
     imported: bool = False
     skipped_warnings: int = 0
+    encoding: EncodingSample | None = None
 
 
-def read_parcels(data: bytes, *chosen: str) -> ShipmentReport | UnreadableFile:
+def read_parcels(
+    data: bytes, *chosen: str, encoding: str | None = None
+) -> ShipmentReport | UnreadableFile:
     """Read the first visible sheet that has both columns.
 
     :param chosen: The title or letter of the orders' and the tracking numbers' column.
@@ -160,7 +165,7 @@ def read_parcels(data: bytes, *chosen: str) -> ShipmentReport | UnreadableFile:
     """
     report = None
     try:
-        for sheet in read_sheets(BytesIO(data), is_title=_is_title):
+        for sheet in read_sheets(BytesIO(data), encoding, is_title=_is_title):
             if not sheet.is_hidden and (found := _read_sheet(sheet, chosen)):
                 if found.rows:
                     return found

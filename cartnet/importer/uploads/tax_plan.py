@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.importer.fields.notices import abbreviate
+from cartnet.importer.rows.encodings import EncodingSample
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Sheet, read_sheets
 from cartnet.importer.rows.shown_cells import shown_rows
@@ -60,6 +61,7 @@ class TaxTableReport(msgspec.Struct, frozen=True):
     :ivar errors: The first bad rows. A report that has any is returned as the details
         of a ``bad_request``.
     :ivar examples: The file's first few rates, each with its first postcode.
+    :ivar encoding: The encoding to check, or null for Unicode or a modern workbook.
     """
 
     rows: int
@@ -67,6 +69,7 @@ class TaxTableReport(msgspec.Struct, frozen=True):
     notices: tuple[str, ...]
     errors: tuple[TaxRowError, ...]
     examples: tuple[PostcodeRateArgs, ...] = ()
+    encoding: EncodingSample | None = None
 
 
 class TaxPlan(NamedTuple):
@@ -172,18 +175,19 @@ class _RateTable:
                 yield from (rows[region] for region in regions if region in rows)
 
 
-def plan_upload(data: bytes, settings: Settings) -> TaxPlan | UnreadableFile:
+def plan_upload(
+    data: bytes, settings: Settings, encoding: str | None = None
+) -> TaxPlan | UnreadableFile:
     """Read a file's visible sheets. Errors are returned, as a child process needs."""
     table, sheets = _RateTable(), []
     notices: list[str] = []
+    found = read_sheets(BytesIO(data), encoding, is_title=lambda t: bool(column_of(t)))
     try:
-        for sheet in read_sheets(BytesIO(data), is_title=lambda t: bool(column_of(t))):
+        for sheet in found:
             rows = [] if sheet.is_hidden else table.add_sheet(sheet)
             if sheet.name and rows:
                 sheets.append(quoted(sheet.name))
                 notices += _warn_of_hidden_rates(sheet, rows)
-            if sheet.encoding_doubt:
-                notices.append("Names may have wrong letters. Save the file as UTF-8.")
     except UnreadableFile as error:
         return error
     if not table.postcodes and not table.errors:

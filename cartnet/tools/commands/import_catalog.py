@@ -15,7 +15,8 @@ The command gives up after 30 s without progress. If it was interrupted, run it 
   with other values for an earlier sheet's SKUs is skipped. If ``--replace`` would then
   remove one of that sheet's items, the import fails.
 - Without ``--header-row``, the header is the row near the top with the most known
-  titles. Without ``--encoding``, the encoding is detected, with a warning if in doubt.
+  titles. Without ``--encoding``, a file that is not Unicode has its encoding guessed,
+  and a warning quotes some words to check.
 - In ``--omit-rows``, ``500-`` means from row 500 to the end.
 - ``--correct`` applies to every sheet, unless you name one. ``F[few]=3`` matches only
   whole cells, and ignores case.

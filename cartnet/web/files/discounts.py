@@ -27,7 +27,7 @@ async def upload_discounts(
     from cartnet.web.files.upload_reader import read_upload
 
     reject_cross_origin(request)
-    query = read_query(request, ("check", "trust_minimums"))
+    query = read_query(request, ("check", "encoding", "trust_minimums"))
     assert request.content is not None, "the body has been received"
     data = request.content.read()  # Twisted closes it if the client disconnects.
     shop = ShopClient(calls, environment.clock, request)
@@ -41,7 +41,10 @@ async def upload_discounts(
     highest_price = dearest.items[0].price if dearest and dearest.items else None
     trusts_minimums = parse_flag(query, "trust_minimums")
     context = settings, stored, environment.wall(), trusts_minimums, highest_price
-    report = await read_upload(environment, plan_upload, data, *context)
+    report, encoding = await read_upload(
+        environment, plan_upload, data, *context, encoding=query.get("encoding")
+    )
+    report.encoding = encoding
     if dearest is None and any(each.amount for each in report.discounts):
         report.notices.append(
             "The amounts could not be compared with the shop's prices. If the file"

@@ -29,14 +29,18 @@ async def upload_reviews(
     from cartnet.web.files.upload_reader import read_upload
 
     reject_cross_origin(request)
-    is_preview = parse_flag(read_query(request, ("check",)), "check")
+    query = read_query(request, ("check", "encoding"))
+    is_preview = parse_flag(query, "check")
     assert request.content is not None, "the body has been received"
     data = request.content.read()  # Twisted closes it if the client disconnects.
     shop = ShopClient(calls, environment.clock, request)
     await require_catalogue_permission(shop)
     info = await shop.send(GET_SHOP().decoded_as(_ShopInfo))
-    now = environment.wall()
-    plan = await read_upload(environment, plan_upload, data, info.timezone, now)
+    context = info.timezone, environment.wall()
+    plan, encoding = await read_upload(
+        environment, plan_upload, data, *context, encoding=query.get("encoding")
+    )
+    plan.report.encoding = encoding
     reviews = await review_upload.select_new(shop, plan)
     if not info.product_reviews:
         plan.report.notices.append(

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.base.categories import parse_category_url
 from cartnet.base.errors import ApiError
@@ -31,7 +32,6 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
-    from cartnet.importer.uploads.redirect_plan import RedirectPlan
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
 
@@ -50,28 +50,37 @@ class RedirectFileHandlers:
         self._config = config
 
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        """Add the redirects of the uploaded file, and respond with a report."""
+        """Add the file's redirects unless ``check`` is set, and send a report."""
+        # These import the spreadsheet modules, which take several MiB.
+        from cartnet.importer.uploads.redirect_plan import plan_upload
+        from cartnet.web.files.upload_reader import read_upload
+
         reject_cross_origin(request)
-        other_sites = parse_flag(read_query(request, ("other_sites",)), "other_sites")
+        query = read_query(request, ("check", "encoding", "other_sites"))
+        only_checks = parse_flag(query, "check")
+        other_sites = parse_flag(query, "other_sites")
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self._calls, self._environment.clock, request)
         stored = await self._list(shop)
         hosts = [header(request, "Host") or "", urlsplit(self._config.url or "").netloc]
-        plan = await self._plan(data, hosts, stored, other_sites)
+        plan, encoding = await read_upload(
+            self._environment,
+            plan_upload,
+            data,
+            hosts,
+            stored,
+            other_sites,
+            encoding=query.get("encoding"),
+            is_costly=len(stored) > _STORED_IN_PROCESS_MAX,
+        )
         if len(stored) + plan.report.added > REDIRECTS_MAX:
             TOO_MANY.raise_()
-        for number, part in enumerate(_split(plan.changes)):
-            redirects = tuple(RedirectArgs(each.source, each.target) for each in part)
-            try:
-                await shop.send_raw(PUT_REDIRECTS(redirects=redirects))
-            except ApiError as error:
-                if not number:
-                    raise
-                message = f"only a part of the file was stored ({error.message})"
-                raise ApiError(error.code, f"{message}: upload it again") from None
-        missing = await self._find_missing(shop, plan.targets)
-        return respond(request, msgspec.json.encode(plan.complete_report(missing)))
+        if not only_checks:
+            await _store(shop, plan.changes)
+        report = plan.complete_report(await self._find_missing(shop, plan.targets))
+        report = replace(report, imported=not only_checks, encoding=encoding)
+        return respond(request, msgspec.json.encode(report))
 
     async def download(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Respond with all redirects, in a CSV file that can be uploaded again."""
@@ -88,28 +97,11 @@ class RedirectFileHandlers:
         body = await self._environment.in_thread(encode, rows, _TITLES)
         return respond(request, body, headers=headers)
 
-    async def _plan(
-        self, data: bytes, hosts: list[str], stored: list[Redirect], other_sites: bool
-    ) -> RedirectPlan:
-        """Parse an uploaded file, and return the redirects to store and a report.
-
-        The work runs in a child process if it would hold the GIL for long.
-        """
-        # These import the spreadsheet modules, which take several MiB.
-        from cartnet.importer.uploads.redirect_plan import plan_upload
-        from cartnet.web.files.upload_reader import read_upload
-
-        is_costly = len(stored) > _STORED_IN_PROCESS_MAX
-        args = data, hosts, stored, other_sites
-        return await read_upload(
-            self._environment, plan_upload, *args, is_costly=is_costly
-        )
-
     async def _find_missing(self, shop: ShopClient, targets: list[str]) -> set[str]:
         """Return the targets whose product, page or category does not exist."""
         missing: set[str] = set()
-        # The redirects are stored, so the upload succeeds even if the inventory cannot
-        # check them.
+        # The redirects may be stored, so the upload succeeds even if the inventory
+        # cannot check them.
         with suppress(ApiError):
             for part in _split(targets):
                 check = CHECK_REDIRECT_TARGETS(targets=tuple(part))
@@ -126,6 +118,18 @@ class RedirectFileHandlers:
             page = await shop.send(LIST_REDIRECTS(after=page.next))
             redirects += page.redirects
         return redirects
+
+
+async def _store(shop: ShopClient, changes: list[Redirect]) -> None:
+    for number, part in enumerate(_split(changes)):
+        redirects = tuple(RedirectArgs(each.source, each.target) for each in part)
+        try:
+            await shop.send_raw(PUT_REDIRECTS(redirects=redirects))
+        except ApiError as error:
+            if not number:
+                raise
+            message = f"only a part of the file was stored ({error.message})"
+            raise ApiError(error.code, f"{message}: upload it again") from None
 
 
 def _missing_lists(targets: list[str], categories: set[str]) -> Iterator[str]:

@@ -59,7 +59,8 @@ class ShipmentUpload:
         from cartnet.web.files.upload_reader import read_upload
 
         reject_cross_origin(request)
-        query = read_query(request, ("check", "skip_warnings", *COLUMN_PARAMETERS))
+        parameters = "check", "encoding", "skip_warnings", *COLUMN_PARAMETERS
+        query = read_query(request, parameters)
         skip_warnings = parse_flag(query, "skip_warnings")
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
@@ -67,7 +68,14 @@ class ShipmentUpload:
         rights = await shop.require_right("packing")
         absent = "The shop has no such order." if "orders" in rights else packing.ABSENT
         chosen = [query.get(name, "") for name in COLUMN_PARAMETERS]
-        report = await read_upload(self.environment, read_parcels, data, *chosen)
+        report, encoding = await read_upload(
+            self.environment,
+            read_parcels,
+            data,
+            *chosen,
+            encoding=query.get("encoding"),
+        )
+        report.encoding = encoding
         if not (report.order_column and report.tracking_column):
             raise ApiError(
                 "bad_request",

@@ -37,16 +37,22 @@ class TaxTableUpload:
         from cartnet.web.files.upload_reader import read_upload
 
         reject_cross_origin(request)
-        only_checks = parse_flag(read_query(request, ("check",)), "check")
+        query = read_query(request, ("check", "encoding"))
+        only_checks = parse_flag(query, "check")
         assert request.content is not None, "the body has been received"
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self._calls, self._environment.clock, request)
         settings = await shop.send(GET_SETTINGS(), first=True)
         # Even a tiny file is costly, because one range can have 100,000 postcodes.
-        plan = await read_upload(
-            self._environment, plan_upload, data, settings, is_costly=True
+        plan, encoding = await read_upload(
+            self._environment,
+            plan_upload,
+            data,
+            settings,
+            encoding=query.get("encoding"),
+            is_costly=True,
         )
-        report = plan.report
+        report = replace(plan.report, encoding=encoding)
         if count := plan.error_count:
             first = report.errors[0]
             raise ApiError(

@@ -6,10 +6,15 @@ import io
 import operator
 from typing import TYPE_CHECKING
 
+import msgspec
+
 from cartnet.base.child_process import limit_memory
 from cartnet.base.errors import ApiError
 from cartnet.base.worker_process import TookTooLong, WorkerProcess, serve_calls
+from cartnet.importer.rows.encodings import EncodingSample, parse_encoding
 from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.sheets import find_encoding_doubt
+from cartnet.importer.rows.wxr import is_wxr
 from cartnet.web.files.plan_runners import (
     WORKBOOK_MEMORY_BYTES_MAX,
     WORKBOOK_SECONDS_MAX,
@@ -27,27 +32,52 @@ async def read_upload[T](
     function: Callable[..., T | UnreadableFile],
     data: bytes,
     *arguments: object,
+    encoding: str | None,
     is_costly: bool = False,
-) -> T:
+) -> tuple[T, EncodingSample | None]:
     """Read an upload in a thread or, if it is large or costly, in a child process.
 
-    :param function: takes ``data`` and ``arguments``. It must be importable by name.
+    Return the function's result, and the words by which to check the file's encoding.
+
+    :param function: takes ``data``, ``arguments`` and the chosen codec as ``encoding``.
+        It must be importable by name.
+    :param encoding: the request's parameter of that name.
     :raises ApiError: ``bad_request`` if the file cannot be read.
     """
+    try:
+        codec = parse_encoding(encoding) if encoding else None
+    except UnreadableFile as error:
+        raise ApiError("bad_request", str(error)) from None
     plan: T | UnreadableFile
+    job = function, data, arguments, codec
     if is_costly or needs_child(io.BytesIO(data)):
         child = WorkerProcess(__name__, "reads the file", environment)
         try:
-            plan = await child.call(function, data, *arguments)
+            plan, sample = await child.call(_read, *job)
         except TookTooLong, ApiError:
             plan = UnreadableFile("it needs too much time or memory: save it as CSV")
+            sample = None
         finally:
             child.stop()
     else:
-        plan = await environment.in_thread(function, data, *arguments)
+        plan, sample = await environment.in_thread(_read, *job)
     if isinstance(plan, UnreadableFile):
-        raise ApiError("bad_request", f"the file cannot be used, because {plan}")
-    return plan
+        # A wrong encoding can be the cause, as when it garbles the column titles.
+        details = {"encoding": msgspec.to_builtins(sample)} if sample else None
+        message = f"the file cannot be used, because {plan}"
+        raise ApiError("bad_request", message, details)
+    return plan, sample
+
+
+def _read[T](
+    function: Callable[..., T],
+    data: bytes,
+    arguments: tuple[object, ...],
+    codec: str | None,
+) -> tuple[T, EncodingSample | None]:
+    # WordPress's exports are always read as Unicode.
+    doubt = None if is_wxr(data) else find_encoding_doubt(io.BytesIO(data), codec)
+    return function(data, *arguments, encoding=codec), doubt.sample if doubt else None
 
 
 def serve() -> None:

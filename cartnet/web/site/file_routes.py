@@ -45,6 +45,13 @@ _SKIP_WARNINGS: Final = {
     " share a parcel with one that is on hold. It is true by default for a download,"
     " and false for an upload",
 }
+_CHECK: Final = {**_FLAG, "description": "check the file, without importing"}
+_ENCODING: Final = {
+    "type": "string",
+    "enum": list(COMMON_ENCODING_NAMES),
+    "description": "the encoding of a text file. Unless it is Unicode, the default is"
+    " a guess",
+}
 _COLUMN: Final = {"type": "string", "description": "a column's title or letter"}
 _CSV_FORMAT: Final[dict[str, dict[str, Any]]] = {
     "separator": {
@@ -142,11 +149,7 @@ FILE_ROUTES: Final = (
                 "description": "the number of the row with the column titles, or 0 for"
                 " none; given once, or once for each `sheet`",
             },
-            "encoding": {
-                "type": "string",
-                "enum": list(COMMON_ENCODING_NAMES),
-                "description": "the encoding of a text file",
-            },
+            "encoding": _ENCODING,
             "heading_categories": {
                 **_FLAG,
                 "description": "use each heading between the rows as the category of"
@@ -303,7 +306,11 @@ FILE_ROUTES: Final = (
         "import_redirects",
         "Add the redirects in a CSV file or workbook",
         RedirectReport,
-        query={"other_sites": {**_FLAG, "description": "allow other sites as targets"}},
+        query={
+            "check": _CHECK,
+            "encoding": _ENCODING,
+            "other_sites": {**_FLAG, "description": "allow other sites as targets"},
+        },
         content_types=_TABLE_TYPES,
         size=f"at most {uploads.REDIRECT_FILE_BYTES_MAX} bytes",
         tag="redirects",
@@ -350,6 +357,7 @@ FILE_ROUTES: Final = (
         ShipmentReport,
         query={
             "check": {**_FLAG, "description": "match the rows, without shipping"},
+            "encoding": _ENCODING,
             "skip_warnings": _SKIP_WARNINGS,
             "order_column": _COLUMN,
             "tracking_column": _COLUMN,
@@ -431,7 +439,7 @@ FILE_ROUTES: Final = (
         "import_tax_table",
         "Replace the tax table with a WooCommerce, Avalara or Magento file, atomically",
         TaxTableReport,
-        query={"check": {**_FLAG, "description": "check the file, without importing"}},
+        query={"check": _CHECK, "encoding": _ENCODING},
         content_types=_TABLE_TYPES,
         size=f"at most {uploads.TAX_FILE_BYTES_MAX} bytes",
         tag="tax-table",
@@ -447,7 +455,8 @@ FILE_ROUTES: Final = (
         "Create the discount codes in a Shopify export, a WordPress export or a list",
         DiscountReport,
         query={
-            "check": {**_FLAG, "description": "check the file, without importing"},
+            "check": _CHECK,
+            "encoding": _ENCODING,
             "trust_minimums": {
                 **_FLAG,
                 "description": "confirm that the file's minimums are amounts, and"
@@ -467,7 +476,7 @@ FILE_ROUTES: Final = (
         "Publish the reviews in an export of Judge.me, Loox, Yotpo, Shopify, WordPress"
         " or WebToffee",
         ReviewUploadReport,
-        query={"check": {**_FLAG, "description": "check the file, without importing"}},
+        query={"check": _CHECK, "encoding": _ENCODING},
         content_types=_TABLE_TYPES,
         size=f"at most {uploads.REVIEW_FILE_BYTES_MAX} bytes",
         tag="product-reviews",
