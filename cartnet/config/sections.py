@@ -282,7 +282,7 @@ def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
     try:
         parser.read_string(text)
     except configparser.DuplicateSectionError as error:
-        line, problem = error.lineno, f"[{printable(error.section)}] appears twice"
+        line, problem = error.lineno, f"[{printable(str(error.section))}] appears twice"
     except configparser.DuplicateOptionError as error:
         line = error.lineno
         problem = f"{printable(error.option) or '='} appears twice in its section"
