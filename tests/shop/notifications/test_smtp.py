@@ -186,6 +186,25 @@ class ReplyTests(SmtpTestCase):
         self.failureResultOf(sending, CancelledError)
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
+    async def test_cancelling_before_the_connection_sends_nothing(self) -> None:
+        sending = Deferred.fromCoroutine(self.send())
+        sending.cancel()
+        self.failureResultOf(sending, CancelledError)
+
+        await self.until(lambda: not connections())
+        await self.send("bob@example.org")
+
+        self.assertEqual(self.server.recipients(), ["bob@example.org"])
+
+    async def test_cancelling_ends_the_thread_of_a_stalled_tls_session(self) -> None:
+        self.serve(tls_context=self.certificate(trusted=True))
+        self.settings = replace(self.settings, tls="starttls")
+        sending = await self.stalled("RCPT")
+        sending.cancel()
+        self.failureResultOf(sending, CancelledError)
+
+        await self.until(lambda: not connections())
+
 
 class SecurityTests(SmtpTestCase):
     """TLS and authentication happen exactly as configured."""
@@ -203,6 +222,14 @@ class SecurityTests(SmtpTestCase):
         self.serve(tls_context=self.certificate(trusted=False))
         self.assertIn("certificate verify failed", await self.outage(tls="starttls"))
         self.assertEqual(self.server.reached, [])
+
+    async def test_certificate_of_another_host(self) -> None:
+        """Both kinds of TLS check the name in a trusted certificate."""
+        context = self.certificate(trusted=True, host="127.0.0.2")
+        for tls, option in ("starttls", "tls_context"), ("tls", "implicit_tls"):
+            self.serve(**{option: context})
+            self.assertIn("mismatch", await self.outage(tls=tls))
+            self.assertEqual(self.server.reached, [])
 
     async def test_implicit_tls(self) -> None:
         """With ``tls = tls`` the connection begins with a handshake."""
@@ -269,6 +296,7 @@ class OddServerTests(SmtpTestCase):
             b"554 No service \xff\r\n": "answers the connection with 554 No service",
             b"* OK IMAP4rev1\r\n": "is not SMTP",
             b"220-hello\r\n" * 10_000: "too long",
+            b"220 hello" * 1_000: "is not SMTP",
         }.items():
             self.assertIn(why, await self.outage(port=self.play(greeting)))
 
@@ -280,6 +308,12 @@ class OddServerTests(SmtpTestCase):
         self.assertEqual(
             str(caught.exception), "the server answers the message with 451"
         )
+
+    async def test_positive_reply_to_data_is_no_delivery(self) -> None:
+        """A server that answers DATA with 250 has not seen the message."""
+        with self.assertRaises(MailRejected) as caught:
+            await self.send(port=self.play(b"220\r\n" + b"250\r\n" * 5))
+        self.assertFalse(caught.exception.permanent)
 
 
 class ResetLinkTests(SmtpTestCase):

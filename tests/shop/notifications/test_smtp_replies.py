@@ -1,4 +1,4 @@
-"""Reading and interpreting SMTP replies, whatever bytes a server sends."""
+"""Interpreting SMTP replies, whatever text a server sends."""
 
 from __future__ import annotations
 
@@ -7,48 +7,17 @@ import time
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from twisted.internet.defer import Deferred
-from twisted.internet.error import ConnectionDone
-from twisted.internet.task import Clock
-from twisted.internet.testing import StringTransport
-from twisted.python.failure import Failure
 
-from cartnet.shop.notifications.errors import Undelivered
-from cartnet.shop.notifications.sending.smtp import _SmtpConnection
 from cartnet.shop.notifications.sending.smtp_replies import SmtpReply, rejection
 
 SENDER, RECIPIENT = "shop@example.org", "Ann@example.org"
-FRAGMENTS = st.sampled_from(
-    [b"250", b"550", b" ", b"-", b"\r\n", b"\n", b"5.1.1", b"@"]
-)
+FRAGMENTS = st.sampled_from(["550", " ", "-", "\n", "5.1.1", "@", "relay"])
 
 
-def read(chunks):
-    """Return the reply in some chunks of bytes, or None if they hold none."""
-    connection, results = _SmtpConnection(Clock()), []
-    connection.makeConnection(StringTransport())
-    Deferred.fromCoroutine(connection.command("RCPT", b"RCPT")).addBoth(results.append)
-    for chunk in chunks:
-        connection.dataReceived(chunk)
-    connection.connectionLost(Failure(ConnectionDone()))
-    [result] = results
-    if isinstance(result, Failure):
-        result.trap(Undelivered)
-        return None
-    return result
-
-
-@given(st.lists(FRAGMENTS | st.binary(max_size=8), max_size=20))
-def test_any_bytes_in_any_chunks(chunks):
-    reply = read(chunks)
-    assert reply == read([b"".join(chunks)])
-    if reply is not None:
-        assert "@" not in str(rejection(reply, "RCPT", SENDER, RECIPIENT))
-
-
-def test_all_lines_have_one_code():
-    assert read([b"550-no\r\n550 never\r\n"]) == SmtpReply(550, ("no", "never"))
-    assert read([b"550-no\r\n250 ok\r\n"]) is None
+@given(st.integers(400, 599), st.lists(FRAGMENTS | st.text(max_size=8), max_size=20))
+def test_no_reply_puts_an_address_into_the_error(code, fragments):
+    reply = SmtpReply(code, tuple("".join(fragments).split("\n")))
+    assert "@" not in str(rejection(reply, "RCPT", SENDER, RECIPIENT))
 
 
 def test_long_reply_takes_no_time():

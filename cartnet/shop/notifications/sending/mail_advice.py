@@ -63,7 +63,7 @@ _ADVICE: Final = (
         "The mail server refuses the mail. Ask your mail provider about its reply.",
     ),
     (
-        r"certificate|VerificationError|Mismatch",
+        r"certificate",
         "The mail server's certificate is not valid for {server}. Set [mail] server to"
         " the name that your mail provider gives.",
     ),
@@ -72,7 +72,7 @@ _ADVICE: Final = (
         "The name {server} cannot be found. Check [mail] server.",
     ),
     (
-        r"SSL routines|is not SMTP",
+        r"\[SSL|is not SMTP",
         "Port {port} does not answer as a mail server with tls = {tls} would. Check"
         f" [mail] port and tls. {_PORTS}",
     ),
