@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import subprocess
+import sys
 from html import escape
 from html.parser import HTMLParser
 from random import Random
@@ -81,6 +83,52 @@ def test_formatting_is_kept(html: str) -> None:
 )
 def test_untidy_html(html: str, page: str) -> None:
     assert rendered(html) == page
+
+
+@pytest.mark.parametrize(
+    ("html", "markdown"),
+    [
+        ("<b>Hand</b><b>made</b> here", "**Handmade** here"),
+        ("<b>Care<br></b>Wash cold", "**Care**\nWash cold"),
+        ("<b><p>One</p><p>Two</p></b>", "**One**\n\n**Two**"),
+        (
+            '<b style="font-weight:normal"><p>Pasted <i>text</i></p></b>',
+            "Pasted *text*",
+        ),
+        ("<strong>素材\uff1a</strong>綿", "**素材**\uff1a綿"),
+        ("<b>New&nbsp;</b>in", "**New** in"),
+        ("<b>Area</b> 3 m<sup>2</sup>, 10<sup>3</sup>", "**Area** 3 m², 10³"),
+        ("<b>Sizes</b> <M> <L>", "**Sizes** \\<M> \\<L>"),
+        ('<a href="/a b(1).pdf">Manual</a>', "[Manual](/a%20b%281%29.pdf)"),
+        ("<ul>\n<li>a</li>\n<ul>\n<li>b</li></ul></ul>", "- a\n  - b"),
+        ("<ul>\n <li>\n<p>a</p>\n</li>\n <li><p>b</p></li>\n</ul>", "- a\n- b"),
+        ("<ul>Features<li>a</li></ul>", "Features\n\n- a"),
+        ("<li>a<ul><li>b</li></ul>c", "- a\n  - b\n\n  c"),
+        ("<b>1</b><h2></h2><b>2</b></ul>3", "**1**\n\n**2**\n\n3"),
+        ("<table><td><h3>1</h3>2<td>3</table>", "| 1 2 | 3 |\n| --- | --- |"),
+        (
+            "<p><b>Wool</b>: warm! </p>\n<p><i>Sale</i> - 10%</p>",
+            "**Wool**: warm!\n\n*Sale* - 10%",
+        ),
+    ],
+)
+def test_markdown_is_fit_for_the_owner_to_edit(html: str, markdown: str) -> None:
+    """Untidy HTML gives no needless escapes or spaces, and joins no words."""
+    assert to_markdown(html).text == markdown
+
+
+def test_empty_blocks_do_not_shorten_a_description() -> None:
+    assert to_markdown(f"{'<div></div>' * 3_000}<b>a</b>") == ("**a**", False)
+
+
+@pytest.mark.full
+def test_libraries_are_imported_only_for_formatting() -> None:
+    code = (
+        "import sys, cartnet.importer.products.values.descriptions as descriptions\n"
+        "descriptions.to_markdown('<p>Plain</p>')\n"
+        "sys.exit('bs4' in sys.modules or 'markdownify' in sys.modules)"
+    )
+    subprocess.run([sys.executable, "-c", code], check=True)
 
 
 def test_line_feeds_of_wordpress() -> None:

@@ -38,7 +38,7 @@ OPTIONAL_MODULES = {
     "cartnet.replication.rpc.tls.cluster",
     "klein",
     "markdown_it",
-    "twisted.mail",
+    "smtplib",
     "twisted.web",
 }
 """The modules that a replica must not import unless it is configured to use them."""
@@ -46,6 +46,7 @@ OPTIONAL_MODULES = {
 HEAVY_MODULES = {
     "PIL",
     "babel.messages",
+    "bs4",
     "cartnet.importer.importer",
     "cartnet.importer.products.reader",
     "cartnet.web.site.openapi",
@@ -53,6 +54,7 @@ HEAVY_MODULES = {
     "fontTools",
     "fpdf",
     "markdown_it",
+    "markdownify",
     "psycopg",
     "python_calamine",
     "Stemmer",

@@ -30,10 +30,9 @@ from cartnet.base.limits import (
     DESCRIPTION_MARKDOWN_CHARACTERS_MAX,
 )
 from cartnet.importer.fields.cells.flags import yes_or_no
-from cartnet.importer.fields.cells.html_blocks import Run
 from cartnet.importer.fields.cells.html_markdown import to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
-from cartnet.importer.fields.cells.markdown_lines import format_lines
+from cartnet.importer.fields.cells.markdown_escapes import escape_text
 from cartnet.importer.fields.cells.shortcodes import without_shortcodes
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.values.attributes import read_attributes
@@ -86,9 +85,11 @@ def description_fields(item: ItemRow, context: Context) -> dict[str, str]:
     # Each part is converted on its own, so that its unclosed tags affect no other.
     converted = {part: to_markdown(part, keeps_lines=is_wordpress) for part in parts}
     if not markdown and (needs_room or any(each.text for each in converted.values())):
-        blocks = [converted[part].text or _escape(plain_text(part)) for part in parts]
+        blocks = [
+            converted[part].text or escape_text(plain_text(part)) for part in parts
+        ]
         limit = DESCRIPTION_MARKDOWN_CHARACTERS_MAX
-        markdown, is_cut = _join(blocks, _escape(attributes), limit)
+        markdown, is_cut = _join(blocks, escape_text(attributes), limit)
         if is_cut or any(each.is_shortened for each in converted.values()):
             row.note("Formatted descriptions were shortened")
     html = "".join(dict.fromkeys(texts))
@@ -117,8 +118,3 @@ def _join(parts: list[str], attributes: str, limit: int) -> tuple[str, bool]:
     room = limit - len(attributes and f"\n\n{attributes}")
     kept = shorten(text, room) if room > 0 else "", shorten(attributes, limit)
     return "\n\n".join(filter(None, kept)), kept != (text, attributes)
-
-
-def _escape(text: str) -> str:
-    """Return Markdown that shows a plain text as it is."""
-    return "\n".join(line for line, _ in format_lines([Run(text)]))
