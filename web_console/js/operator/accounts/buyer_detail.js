@@ -3,8 +3,9 @@
 
 import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger } from "../../lib/format.js";
+import { contactLines } from "../orders/customer_card.js";
 import { findOrders } from "../orders/order_api.js";
-import { card, contactLines } from "../orders/order_detail.js";
+import { card } from "../orders/order_card.js";
 import { customerUrl, isGuest } from "../orders/order_labels.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
 import { attempt } from "../widgets/requests.js";

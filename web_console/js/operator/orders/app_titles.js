@@ -20,7 +20,7 @@ export async function loadAppTitles({ changes, user }) {
 /**
  * Return the title of the app that made a change, if it has one.
  *
- * @param {Api.Change} change
+ * @param {Pick<Api.Change, "by" | "at">} change
  * @param {Api.AppTitle[]} [titles]
  */
 export function appTitleOf({ by, at }, titles = []) {

@@ -260,12 +260,12 @@ export function doubtfulMatchNumber(/** @type {Api.Order} */ { payment }) {
 }
 
 /** Return whether a refund met a server error, after which Stripe may still send it. */
-export function hadServerError(/** @type {Api.Refund} */ { failure }) {
+export function hadServerError(/** @type {Pick<Api.Refund, "failure">} */ { failure }) {
   return failure?.startsWith("api_error:") ?? false;
 }
 
 /** Return `[label, tone]` for the state of one of an order's refunds. */
-export function refundLabel({ payment, changes = [] }, refund) {
+export function refundLabel(/** @type {Api.Order} */ { payment, changes = [] }, refund) {
   const { status, failure, disputed, not_owed: isNotOwed } = refund;
   const move = changes.find(({ what }) => what === "refund_moved");
   if (move) return [`Moved to order ${move.note}`, "ok"];

@@ -22,7 +22,10 @@ export function paymentNotices(order, shop) {
 }
 
 /** Say until when an order waits for its payment and for pre-ordered goods, if it does. */
-export function describeWaiting({ status, clearing, pay_by: payBy, lines, changes }, shop) {
+export function describeWaiting(
+  /** @type {Api.Order} */ { status, clearing, pay_by: payBy, lines, changes },
+  shop,
+) {
   const announced = (changes ?? []).filter((change) => change.ships_on).at(-1);
   const dates = lines.filter(({ waiting }) => waiting).map((line) => line.preorder_date);
   const sentences = [
