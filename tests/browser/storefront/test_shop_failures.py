@@ -29,6 +29,7 @@ def test_server_restart_keeps_typed_text(browsers: Browsers, shop: ShopHelper) -
     page = browsers.page()
     browsers.allow_error("WebSocket connection to")
     browsers.allow_error("ERR_CONNECTION_REFUSED")
+    browsers.allow_error("status of 503")  # The search can meet the starting server.
     log_in(page, user)
     page.goto("/")
     page.get_by_role("searchbox").fill(product)
