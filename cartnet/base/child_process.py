@@ -1,33 +1,124 @@
-"""Starts Python child processes for risky work, and limits their memory."""
+"""Runs risky work in a Python child process, with limits on its time and memory."""
 
 from __future__ import annotations
 
 import os
+import pickle
 import resource
+import signal
 import subprocess
 import sys
-from typing import IO, Final
+from contextlib import suppress
+from typing import IO, TYPE_CHECKING, Any, Final
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 _IMPORT_PATH: Final = os.pathsep.join(map(os.path.abspath, sys.path))
 
+_PROGRAM: Final = """
+import pickle, sys
+from {module} import serve
+serve(*pickle.load(sys.stdin.buffer))
+"""
 
-def start_child(
-    module: str,
-    *,
-    stderr: IO[bytes] | int = subprocess.DEVNULL,
-    pass_fds: tuple[int, ...] = (),
-) -> subprocess.Popen[bytes]:
-    """Run a module's function ``serve``, with pipes for standard input and output."""
-    return subprocess.Popen(
-        # With -P, the child does not import files from the current folder.
-        [sys.executable, "-P", "-c", f"from {module} import serve; serve()"],
-        env={**os.environ, "PYTHONPATH": _IMPORT_PATH},
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        stderr=stderr,
-        pass_fds=pass_fds,
-        start_new_session=True,  # Ctrl-C is for the parent.
-    )
+
+class TookTooLong(Exception):
+    """A call exceeded its time limit, which ended the child process."""
+
+
+class ChildExited(Exception):
+    """The child process ended without answering. The message gives its exit status."""
+
+
+class ChildProcess:
+    """Sends calls to one child process, which the first call starts. Calls block.
+
+    The child runs ``serve(*arguments)`` of ``module``, which must call
+    :func:`serve_calls`.
+    """
+
+    def __init__(
+        self,
+        module: str,
+        *arguments: object,
+        stderr: IO[bytes] | int = subprocess.DEVNULL,
+        pass_fds: tuple[int, ...] = (),
+    ) -> None:
+        self._module = module
+        self._arguments = arguments
+        self._stderr = stderr
+        self._pass_fds = pass_fds
+        self._process: subprocess.Popen[bytes] | None = None
+
+    @property
+    def has_exited(self) -> bool:
+        return self._process is not None and self._process.poll() is not None
+
+    def call(self, *args: object) -> Any:
+        """Pass arguments to the child's function, and return its result.
+
+        :raises TookTooLong: if the function exceeds its time limit.
+        :raises ChildExited: if the child ends for another reason.
+        :raises OSError: if the child cannot be started.
+        """
+        message = pickle.dumps(args)
+        if self._process is None:
+            message = pickle.dumps(self._arguments) + message
+            self._process = self._start()
+        process = self._process
+        assert process.stdin is not None
+        assert process.stdout is not None
+        try:
+            process.stdin.write(message)
+            process.stdin.flush()
+            return pickle.load(process.stdout)  # noqa: S301 (our own child)
+        except BrokenPipeError, EOFError, pickle.UnpicklingError:
+            process.kill()
+            status = process.wait()
+        if status == -signal.SIGALRM:
+            raise TookTooLong
+        raise ChildExited(f"exit status {status}")
+
+    def kill(self) -> None:
+        """End the child, so that a call in another thread fails."""
+        if self._process is not None:
+            self._process.kill()
+
+    def close(self) -> None:
+        """End the child, close its pipes and wait for it to exit."""
+        if self._process is not None:
+            with suppress(BrokenPipeError), self._process:
+                self._process.kill()
+
+    def _start(self) -> subprocess.Popen[bytes]:
+        return subprocess.Popen(
+            # With -P, the child does not import files from the current folder.
+            [sys.executable, "-P", "-c", _PROGRAM.format(module=self._module)],
+            env={**os.environ, "PYTHONPATH": _IMPORT_PATH},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._stderr,
+            pass_fds=self._pass_fds,
+            start_new_session=True,  # Ctrl-C is for the parent.
+        )
+
+
+def serve_calls(function: Callable[..., object], seconds_max: int | None) -> None:
+    """Answer the parent's calls until it closes the pipe or dies. The child runs this.
+
+    :param seconds_max: the time limit of each call, if it has one.
+    """
+    while True:
+        try:
+            args = pickle.load(sys.stdin.buffer)  # noqa: S301 (our own parent)
+        except EOFError:
+            return
+        signal.alarm(seconds_max or 0)  # The signal ends the process.
+        result = function(*args)
+        signal.alarm(0)
+        pickle.dump(result, sys.stdout.buffer)
+        sys.stdout.buffer.flush()
 
 
 def limit_memory(bytes_max: int) -> None:

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from cartnet.base.child_process import limit_memory
-from cartnet.base.worker_process import TookTooLong, WorkerProcess, serve_calls
+from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
+from cartnet.base.worker_process import WorkerProcess
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment

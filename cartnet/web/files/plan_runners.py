@@ -10,22 +10,23 @@ from __future__ import annotations
 
 import io
 import os
-import pickle
-import select
 import sqlite3
-import sys
 import tempfile
-from contextlib import suppress
 from typing import IO, TYPE_CHECKING, Any, Concatenate, Final, ParamSpec, TypeVar
 
-from cartnet.base.child_process import limit_memory, start_child
+from cartnet.base.child_process import (
+    ChildExited,
+    ChildProcess,
+    TookTooLong,
+    limit_memory,
+    serve_calls,
+)
 from cartnet.base.escapes import one_line
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.workbooks import is_workbook
 
 if TYPE_CHECKING:
-    import subprocess
     from collections.abc import Awaitable, Callable
     from datetime import date
 
@@ -76,8 +77,22 @@ class PlanHost:
         in_thread: Callable[..., Awaitable[Any]],
     ) -> None:
         self._in_thread = in_thread
-        kind = _ChildPlan if needs_child(file) else _LocalPlan
-        self._plan = kind(file, options, currency, today)
+        self._is_workbook = is_workbook(file)
+        self._stderr: IO[bytes] | None = None
+        self._plan: _LocalPlan | ChildProcess
+        if needs_child(file):
+            self._stderr = tempfile.TemporaryFile()  # noqa: SIM115 (see `close`)
+            self._plan = ChildProcess(
+                __name__,
+                file.fileno(),
+                options,
+                currency,
+                today,
+                stderr=self._stderr,
+                pass_fds=(file.fileno(),),
+            )
+        else:
+            self._plan = _LocalPlan(file, options, currency, today)
 
     async def run(
         self,
@@ -89,12 +104,40 @@ class PlanHost:
 
         :raises UnreadableFile: the file is not a catalogue, or exceeds a limit.
         """
-        result: T = await self._in_thread(self._plan.call, step, args, kwargs)
+        result: T | UnreadableFile
+        try:
+            result = await self._in_thread(self._plan.call, step, args, kwargs)
+        except TookTooLong:
+            raise UnreadableFile(
+                "the workbook takes too long to read: save it as CSV"
+            ) from None
+        except ChildExited as error:
+            raise UnreadableFile(self._explain_exit(error)) from None
+        if isinstance(result, UnreadableFile):
+            raise result
         return result
 
     def close(self) -> None:
         """End the child process, and free the temporary disk space."""
         self._plan.close()
+        if self._stderr is not None:
+            self._stderr.close()
+
+    def _explain_exit(self, error: ChildExited) -> str:
+        assert self._stderr is not None
+        self._stderr.seek(0)
+        output = self._stderr.read()
+        if self._is_workbook and any(sign in output for sign in _OUT_OF_MEMORY):
+            return (
+                "reading the workbook needs more than "
+                f"{WORKBOOK_MEMORY_BYTES_MAX // 1024**2} MiB of memory: delete the "
+                "cells outside the table, or save the table as CSV"
+            )
+        lines = output.decode(errors="replace").strip().splitlines()
+        cause = one_line(lines[-1]) if lines else error
+        if self._is_workbook:
+            return f"the workbook reader failed ({cause}): save it as CSV"
+        return f"the process that reads the file failed ({cause})"
 
 
 class _LocalPlan:
@@ -108,93 +151,27 @@ class _LocalPlan:
         self._plan = ImportPlan(file, options, currency, today, scratch)
 
     def call(self, step: Callable[..., Any], args: Any, kwargs: Any) -> Any:
+        """Return a step's result, or the error that makes the file unreadable."""
         try:
             return step(self._plan, *args, **kwargs)
+        except UnreadableFile as error:
+            return error
         except sqlite3.OperationalError as error:
-            raise UnreadableFile(
+            return UnreadableFile(
                 f"the import's temporary file cannot be written ({error}): free some"
                 " disk space, or set TMPDIR to another folder"
-            ) from None
+            )
 
     def close(self) -> None:
         self._scratch.close()
 
 
-class _ChildPlan:
-    """Sends each call to a child process. The first call starts the child."""
-
-    def __init__(
-        self, file: IO[bytes], options: ImportOptions, currency: Currency, today: date
-    ) -> None:
-        self._arguments = file.fileno(), options, currency, today
-        self._is_workbook = is_workbook(file)
-        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 (see `close`)
-        self._child: subprocess.Popen[bytes] | None = None
-
-    def call(self, step: Callable[..., Any], args: Any, kwargs: Any) -> Any:
-        message = pickle.dumps((step, args, kwargs))
-        if self._child is None:
-            self._child = start_child(
-                __name__, stderr=self._errors, pass_fds=self._arguments[:1]
-            )
-            message = pickle.dumps(self._arguments) + message
-        requests, replies = self._child.stdin, self._child.stdout
-        assert requests is not None
-        assert replies is not None
-        try:
-            requests.write(message)
-            requests.flush()
-            if self._is_workbook:
-                _await_reply(replies)
-            result = pickle.load(replies)  # noqa: S301 (our own child)
-        except BrokenPipeError, EOFError, pickle.UnpicklingError:
-            raise UnreadableFile(self._explain_exit(self._child.wait())) from None
-        if isinstance(result, UnreadableFile):
-            raise result
-        return result
-
-    def close(self) -> None:
-        if self._child is not None:
-            with suppress(BrokenPipeError), self._child:
-                self._child.kill()
-        self._errors.close()
-
-    def _explain_exit(self, status: int) -> str:
-        self._errors.seek(0)
-        output = self._errors.read()
-        if self._is_workbook and any(sign in output for sign in _OUT_OF_MEMORY):
-            return (
-                "reading the workbook needs more than "
-                f"{WORKBOOK_MEMORY_BYTES_MAX // 1024**2} MiB of memory: delete the "
-                "cells outside the table, or save the table as CSV"
-            )
-        lines = output.decode(errors="replace").strip().splitlines()
-        cause = one_line(lines[-1]) if lines else f"exit status {status}"
-        if self._is_workbook:
-            return f"the workbook reader failed ({cause}): save it as CSV"
-        return f"the process that reads the file failed ({cause})"
-
-
-def _await_reply(replies: IO[bytes]) -> None:
-    poll = select.poll()
-    poll.register(replies, select.POLLIN)
-    if not poll.poll(1000 * WORKBOOK_SECONDS_MAX):
-        raise UnreadableFile("the workbook takes too long to read: save it as CSV")
-
-
-def serve() -> None:
-    """Answer calls until the parent closes the pipe or dies. The child runs this."""
+def serve(
+    descriptor: int, options: ImportOptions, currency: Currency, today: date
+) -> None:
+    """Hold a file's plan, and run its steps for the parent. The child runs this."""
     os.nice(_CHILD_NICENESS)
     limit_memory(WORKBOOK_MEMORY_BYTES_MAX)
-    requests, replies = sys.stdin.buffer, sys.stdout.buffer
-    descriptor, *arguments = pickle.load(requests)  # noqa: S301 (our own parent)
-    plan = _LocalPlan(os.fdopen(descriptor, "rb"), *arguments)
-    while True:
-        try:
-            result = plan.call(*pickle.load(requests))  # noqa: S301
-        except EOFError:
-            return
-        except UnreadableFile as error:
-            result = error
-        pickle.dump(result, replies)
-        replies.flush()
+    file = os.fdopen(descriptor, "rb")
+    seconds_max = int(WORKBOOK_SECONDS_MAX) if is_workbook(file) else None
+    serve_calls(_LocalPlan(file, options, currency, today).call, seconds_max)

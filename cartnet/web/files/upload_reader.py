@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.base.child_process import limit_memory
+from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
 from cartnet.base.errors import ApiError
-from cartnet.base.worker_process import TookTooLong, WorkerProcess, serve_calls
+from cartnet.base.worker_process import WorkerProcess
 from cartnet.importer.rows.encodings import EncodingSample, parse_encoding
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import find_encoding_doubt

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base.child_process import TookTooLong, serve_calls
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX
-from cartnet.base.worker_process import TookTooLong, WorkerProcess, serve_calls
+from cartnet.base.worker_process import WorkerProcess
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.web.woocommerce.wire import invalid
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shutil
 import subprocess
-import sys
 import zlib
 from collections.abc import Iterator
 from random import Random
@@ -14,6 +13,7 @@ import pytest
 from PIL import Image, PngImagePlugin
 from twisted.internet.task import Clock
 
+from cartnet.base import child_process
 from cartnet.base.worker_process import IDLE_SECONDS
 from cartnet.shop.pictures import metadata
 from cartnet.shop.pictures.image_process import Converted, ImageProcess, RefusedPicture
@@ -185,14 +185,14 @@ class TestProcess:
         for side in (8_100, 60_000):
             with pytest.raises(RefusedPicture, match="64 megapixels"):
                 result_of(process.convert(bomb(side)))
-        child = process._child
+        child = process._child._process
         assert child is not None
         child.kill()
         child.wait()
 
         assert result_of(process.convert(small(1))).data == small(1)
 
-        child = process._child
+        child = process._child._process
         self.clock.advance(IDLE_SECONDS)
         assert child is not None
         assert child.poll() is not None
@@ -205,16 +205,18 @@ class TestProcess:
         ],
     )
     def test_runaway_decoder(
-        self, process: ImageProcess, patch: str, message: str
+        self,
+        process: ImageProcess,
+        patch: str,
+        message: str,
+        monkeypatch: pytest.MonkeyPatch,
     ) -> None:
         program = (
             "import signal\n"
             "from cartnet.shop.pictures import images, image_process as p"
-            f"\nimages.prepare_upload = {patch}\np.serve()"
+            f"\nimages.prepare_upload = {patch}"
         )
-        pipe = subprocess.PIPE
-        command = [sys.executable, "-c", program]
-        process._child = subprocess.Popen(command, stdin=pipe, stdout=pipe)
+        monkeypatch.setattr(child_process, "_PROGRAM", program + child_process._PROGRAM)
 
         with pytest.raises(RefusedPicture, match=message):
             result_of(process.convert(small(0)))

@@ -10,9 +10,9 @@ import re
 from functools import cache
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from cartnet.base.child_process import limit_memory
+from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
 from cartnet.base.translations import install_translations
-from cartnet.base.worker_process import TookTooLong, WorkerProcess, serve_calls
+from cartnet.base.worker_process import WorkerProcess
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
