@@ -13,7 +13,6 @@ from typing import IO, TYPE_CHECKING, Any, Final, override
 from zoneinfo import ZoneInfo
 
 import msgspec
-from twisted.internet.threads import deferToThread
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
@@ -249,8 +248,12 @@ def import_catalogue(parsed: Namespace, configuration: Configuration) -> list[st
             parsed, CatalogueUpload(client, plan, urandom(8).hex(), progress)
         )
 
-    # Only --url needs a reactor, which must stay free to notice Ctrl-C.
-    in_thread = call_directly if parsed.url is None else deferToThread
+    in_thread: Callable[..., Awaitable[Any]] = call_directly
+    if parsed.url is not None:
+        # Imported here because Twisted would slow down the start without --url.
+        from twisted.internet.threads import deferToThread
+
+        in_thread = deferToThread  # The reactor must stay free to notice Ctrl-C.
     with closing(CatalogueFile(parsed.file, options, in_thread)) as file:
         if parsed.url is None and (locale := _probe_locale(configuration)):
             # Report errors in the file without waiting for the shop, or logging in.

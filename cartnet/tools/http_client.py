@@ -11,7 +11,7 @@ import msgspec
 import treq
 from OpenSSL import SSL
 from service_identity import VerificationError
-from twisted.internet.defer import Deferred, DeferredList
+from twisted.internet.defer import Deferred, DeferredList, DeferredLock
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
 from twisted.python.failure import Failure
@@ -135,6 +135,7 @@ class HttpTransport:
         """
         self.address = _origin(url)
         self.is_logged_in = False
+        self.login_lock = DeferredLock()
         self._reactor = reactor
         self._timeout = timeout
         self._pool = HTTPConnectionPool(reactor)

@@ -6,6 +6,7 @@ import socket
 import ssl
 from collections import deque
 from collections.abc import Sequence
+from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
@@ -105,6 +106,7 @@ class LineTransport:
         configuration: Configuration | None = None,
     ) -> None:
         self.is_logged_in = False
+        self.login_lock = nullcontext()  # Blocking calls cannot overlap.
         self._addresses = deque(addresses)
         self._timeout = timeout
         self._configuration = configuration

@@ -12,7 +12,6 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, Literal, Protocol
 
 import msgspec
-from twisted.internet.defer import DeferredLock
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
@@ -24,6 +23,7 @@ from cartnet.tools.line_client import LineTransport
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence, Sized
+    from contextlib import AbstractAsyncContextManager
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
@@ -70,6 +70,10 @@ class Transport(Protocol):
     is_logged_in: bool
 
     @property
+    def login_lock(self) -> AbstractAsyncContextManager[object]:
+        """Makes concurrent calls wait while one of them logs in."""
+
+    @property
     def address(self) -> str:
         """The address of the server that is in use."""
 
@@ -112,7 +116,6 @@ class OperatorClient[T: Transport = Transport]:
         self._retries = retries
         self._pause = pause
         self._monotonic = monotonic
-        self._login_lock = DeferredLock()
         self._is_interrupted = False
 
     async def call(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw:
@@ -221,7 +224,7 @@ class OperatorClient[T: Transport = Transport]:
 
     async def _log_in(self) -> None:
         """Log in if necessary, or check the API token that the transport sends."""
-        async with self._login_lock:
+        async with self.transport.login_lock:
             if self.transport.is_logged_in:
                 return
             try:
@@ -282,7 +285,7 @@ def run_as_operator[R](
     timeout = configuration.timing.request_timeout + 2
     password = operator_password(password_file, configuration, url)
     if url is not None:
-        # Imported here to keep the reactor out of the startup of a command without it.
+        # Imported here because Twisted would slow down the start without --url.
         from cartnet.tools.http_client import run_interruptible
 
         return run_interruptible(url, password, timeout, job)
