@@ -2,138 +2,177 @@
 
 from __future__ import annotations
 
-import io
 import re
-import zipfile
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import chain, pairwise
+from functools import cached_property
 from typing import Final
 
-from cartnet.importer.rows.appearance import NumberFormats, attributes_of, text_of
+from cartnet.base.limits import IMPORT_COLUMNS_MAX
+from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.sheet_layout import SheetLayout
+from cartnet.importer.rows.workbook_parts import (
+    DAMAGED,
+    WorkbookParts,
+    local_name,
+    local_names,
+)
 
-_TABLE: Final = re.compile(rb"<table:table(?=[\s/>])[^<]*")
-_ROW: Final = re.compile(rb"<table:table-row(?=[\s/>])")
-_COLUMN: Final = re.compile(rb"<table:table-column\s")
-_CELL: Final = re.compile(r"<table:(?:covered-)?table-cell(?=[\s/>])")
-_COMMENT: Final = re.compile(r"<office:annotation[\s>].*?</office:annotation>", re.S)
+ODS_CONTENT: Final = "content.xml"
+
+_NAMED_STYLES: Final = "styles.xml"
+_CELLS: Final = ("table-cell", "covered-table-cell")
+_COMMENTS: Final = ("annotation", "text-box", "custom-shape")
+_SPACES: Final = ("p", "s", "tab", "line-break")
+_METADATA: Final = ("creator", "creator-initials", "date", "date-string")
+_STRIKES: Final = ("text-line-through-style", "text-line-through-type")
+_DEFAULT_STYLE: Final = "table:default-cell-style-name"
+
 _EXPONENT_OR_QUOTE: Final = re.compile(r'(?<=\d)E[-+]\d|"')
-_STRIKE: Final = re.compile(r'text-line-through-style="(?!none)')
 
 
 class OdsLayout:
-    """The layout of the sheets in an .ods file. For other files, it finds nothing."""
+    """The layout of the sheets in an .ods file. It parses them all at the first use."""
 
-    def __init__(self, data: bytes, rows_max: int) -> None:
-        self._xml = _read_content(data)
-        self._spans = _find_sheets(self._xml)
-        self._struck_styles = _find_struck_styles(self._xml)
+    def __init__(self, parts: WorkbookParts, rows_max: int) -> None:
+        self._parts = parts
         self._rows_max = rows_max
 
-    def hidden_rows(self, sheet: str) -> Iterator[int]:
-        for rows, xml in self._rows(sheet):
-            if _tag_attributes(xml).get("visibility") in ("collapse", "filter"):
-                yield from rows
+    def sheet(self, name: str) -> SheetLayout:
+        if name not in self._content.sheets:
+            raise UnreadableFile(DAMAGED)
+        return self._content.sheets[name]
 
-    def merged_ranges(self, sheet: str) -> Iterator[tuple[tuple[int, int], ...]]:
-        """Yield the first and last cell of each range, as Calamine does for .xlsx."""
-        for rows, columns, xml in self._cells(sheet, "-spanned="):
-            height, width = _count(xml, "rows-spanned"), _count(xml, "columns-spanned")
-            top, left = rows.start - 1, columns.start
-            if height * width > 1:
-                yield (top, left), (top + height - 1, left + width - 1)
+    def comments(self) -> list[str]:
+        """Return the texts of the whole workbook's comments and text boxes."""
+        return self._content.comments
 
-    def number_formats(self, sheet: str, having: str = "") -> NumberFormats:
-        """Return each number's Excel format: ``0%``, or its quoted visible text."""
-        formats: NumberFormats = {}
-        for rows, columns, xml in self._cells(sheet, having or ":value="):
-            if "value" in (attributes := _tag_attributes(xml)):
-                shown = _EXPONENT_OR_QUOTE.sub("", text_of(xml.partition(">")[2]))
-                code = f'"{shown or attributes.get("currency", "")}"'
-                code = "0%" if attributes.get("value-type") == "percentage" else code
-                formats |= {(row, at): code for row in rows for at in columns}
-        return formats
-
-    def struck_rows(self, sheet: str, positions: Sequence[int]) -> Iterator[int]:
-        if not self._struck_styles:
-            return
-        columns = _runs(self._split(sheet, _COLUMN), "columns", 0)
-        defaults = {
-            at: _tag_attributes(xml).get("default-cell-style-name", "")
-            for run, xml in columns
-            for at in positions
-            if at in run
-        }
-        for rows, run, xml in self._cells(sheet, "<text:p"):
-            for at in (at for at in positions if at in run and "<text:p" in xml):
-                style = _tag_attributes(xml).get("style-name", defaults.get(at, ""))
-                spans = re.findall(r'text:style-name="([^"]*)"', xml)
-                if self._struck_styles.intersection([style, *spans]):
-                    yield from rows
-
-    def _split(self, sheet: str, tag: re.Pattern[bytes]) -> Iterator[str]:
-        """Yield the XML from each occurrence of a tag in a sheet up to the next."""
-        first, last = self._spans.get(sheet, (0, 0))
-        starts = (each.start() for each in tag.finditer(self._xml, first, last))
-        for start, end in pairwise(chain(starts, [last])):
-            yield self._xml[start:end].decode(errors="replace")
-
-    def _rows(self, sheet: str) -> Iterator[tuple[range, str]]:
-        for rows, xml in _runs(self._split(sheet, _ROW), "rows", 1):
-            yield range(rows.start, min(rows.stop, self._rows_max + 1)), xml
-
-    def _cells(self, sheet: str, marker: str) -> Iterator[tuple[range, range, str]]:
-        """Yield the rows, columns and XML of the cells in rows that have a marker."""
-        for rows, row in self._rows(sheet):
-            if marker in row:
-                cells = _CELL.split(_COMMENT.sub("", row))[1:]
-                for columns, xml in _runs(cells, "columns", 0):
-                    yield rows, columns, xml
+    @cached_property
+    def _content(self) -> _ContentReader:
+        reader = _ContentReader(self._rows_max)
+        for path in (_NAMED_STYLES, ODS_CONTENT):
+            if path in self._parts.paths:
+                self._parts.parse(path, reader.start, reader.add_text, reader.end)
+        return reader
 
 
-def _read_content(data: bytes) -> bytes:
-    """Return the XML of a file's sheets, or nothing if it is not an .ods file."""
-    try:
-        with zipfile.ZipFile(io.BytesIO(data)) as parts:
-            return parts.read("content.xml")
-    except KeyError, zipfile.BadZipFile:
-        return b""
+class _ContentReader:
+    """Builds the sheets' layouts from a parser's events.
+
+    One element can stand for a range of equal rows or columns. The attributes of
+    tables keep their prefixes, which saves time: Calamine accepts no others.
+    """
+
+    def __init__(self, rows_max: int) -> None:
+        self.sheets: dict[str | None, SheetLayout] = {}
+        self.comments: list[str] = []
+        self._rows_max = rows_max
+        self._style = ""
+        self._struck_styles: set[str] = set()
+        self._sheet = SheetLayout()
+        self._column_styles: list[str] = []
+        self._rows, self._columns = range(1, 1), range(0)
+        self._cell: dict[str, str] = {}
+        self._is_struck = False
+        # The pieces of the cell's text, and then those of each comment that is open.
+        self._texts: list[list[str]] = [[]]
+        self._is_metadata = False
+
+    def start(self, name: str, attributes: dict[str, str]) -> None:
+        name = local_name(name)
+        if name in _SPACES:
+            self._texts[-1].append(" ")
+        elif name in _COMMENTS:
+            self._texts.append([])
+        elif len(self._texts) > 1:  # A comment also names its author and its date.
+            self._is_metadata = name in _METADATA
+        elif name in _CELLS:
+            self._start_cell(attributes)
+        elif name == "span":
+            style = local_names(attributes).get("style-name")
+            self._is_struck |= style in self._struck_styles
+        elif name == "table-row":
+            self._start_row(attributes)
+        elif name == "table-column":
+            first = len(self._column_styles)
+            columns = _repeated(attributes, "columns", first, IMPORT_COLUMNS_MAX)
+            self._column_styles += [attributes.get(_DEFAULT_STYLE, "")] * len(columns)
+        elif name == "table":
+            self._sheet = self.sheets[attributes.get("table:name")] = SheetLayout()
+            self._rows, self._column_styles = range(1, 1), []
+        elif name == "style":
+            style = local_names(attributes)
+            self._style = style.get("name", "")
+            self._mark_style(style.get("parent-style-name") in self._struck_styles)
+        elif name == "text-properties" and self._style:
+            properties = local_names(attributes)
+            if lines := [properties[each] for each in _STRIKES if each in properties]:
+                self._mark_style("none" not in lines)
+
+    def add_text(self, text: str) -> None:
+        if not self._is_metadata:
+            self._texts[-1].append(text)
+
+    def end(self, name: str) -> None:
+        name, self._is_metadata = local_name(name), False
+        if name in _COMMENTS:
+            if text := "".join(self._texts.pop()).strip():
+                self.comments.append(text)
+        elif name in _CELLS and len(self._texts) == 1:
+            self._end_cell()
+        elif name == "style":
+            self._style = ""
+
+    def _mark_style(self, is_struck: bool) -> None:
+        if is_struck:
+            self._struck_styles.add(self._style)
+        else:
+            self._struck_styles.discard(self._style)
+
+    def _start_row(self, row: dict[str, str]) -> None:
+        self._rows = _repeated(row, "rows", self._rows.stop, self._rows_max + 1)
+        self._columns = range(0)
+        if row.get("table:visibility") in ("collapse", "filter"):
+            self._sheet.hidden_rows.extend(self._rows)
+
+    def _start_cell(self, cell: dict[str, str]) -> None:
+        left = self._columns.stop
+        self._columns = _repeated(cell, "columns", left, IMPORT_COLUMNS_MAX)
+        self._cell, self._is_struck = cell, False
+        self._texts[0].clear()
+        height = int(cell.get("table:number-rows-spanned", 1))
+        width = int(cell.get("table:number-columns-spanned", 1))
+        if height * width > 1:
+            top = self._rows.start - 1
+            last = top + height - 1, left + width - 1
+            self._sheet.merged.append(((top, left), last))
+
+    def _end_cell(self) -> None:
+        text = "".join(self._texts[0]).strip()
+        if "office:value" in self._cell:
+            code = _number_format(self._cell, text)
+            for at in self._columns:
+                column = self._sheet.columns[at]
+                column.formatted_rows.extend(self._rows)
+                column.formats += [code] * len(self._rows)
+        if text and self._struck_styles:
+            for at in self._columns:
+                if self._is_struck or self._style_in(at) in self._struck_styles:
+                    self._sheet.columns[at].struck_rows.extend(self._rows)
+
+    def _style_in(self, column: int) -> str:
+        """Return the name of the current cell's style, in one of its columns."""
+        defaults = self._column_styles
+        default = defaults[column] if column < len(defaults) else ""
+        return self._cell.get("table:style-name", default)
 
 
-def _find_sheets(xml: bytes) -> dict[str | None, tuple[int, int]]:
-    """Return the offsets at which each sheet starts and ends, by the sheet's name."""
-    tags = list(_TABLE.finditer(xml))
-    names = [
-        _tag_attributes(tag[0].decode(errors="replace")).get("name") for tag in tags
-    ]
-    offsets = [*(tag.start() for tag in tags), len(xml)]
-    return dict(zip(names, pairwise(offsets), strict=True))
+def _repeated(element: dict[str, str], kind: str, start: int, stop_max: int) -> range:
+    """Return the rows or columns over which an element is repeated, up to a limit."""
+    count = int(element.get(f"table:number-{kind}-repeated", 1))
+    return range(start, min(start + count, stop_max))
 
 
-def _find_struck_styles(xml: bytes) -> set[str | None]:
-    """Return the names of the styles that strike text through."""
-    first_sheet = _TABLE.search(xml)
-    head = xml[: first_sheet.start()] if first_sheet else xml
-    styles = head.decode(errors="replace").split("<style:style ")[1:]
-    return {
-        _tag_attributes(each).get("name") for each in styles if _STRIKE.search(each)
-    }
-
-
-def _runs(
-    elements: Iterable[str], kind: str, start: int
-) -> Iterator[tuple[range, str]]:
-    """Yield each element with the rows or columns over which it is repeated."""
-    for xml in elements:
-        end = start + _count(xml, f"{kind}-repeated")
-        yield range(start, end), xml
-        start = end
-
-
-def _count(xml: str, name: str) -> int:
-    found = re.match(rf'[^>]*number-{name}="([0-9]{{1,9}})', xml)
-    return int(found[1]) if found else 1
-
-
-def _tag_attributes(xml: str) -> dict[str, str]:
-    """Return the attributes of a fragment's first tag, whose name may be cut off."""
-    return attributes_of(xml.removeprefix("<").partition("<")[0])
+def _number_format(cell: dict[str, str], text: str) -> str:
+    """Return a number's Excel format: ``0%``, or its quoted visible text."""
+    if cell.get("office:value-type") == "percentage":
+        return "0%"
+    return f'"{_EXPONENT_OR_QUOTE.sub("", text) or cell.get("office:currency", "")}"'

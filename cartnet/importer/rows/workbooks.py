@@ -5,9 +5,6 @@ from __future__ import annotations
 import datetime
 import io
 import re
-import struct
-import zipfile
-import zlib
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
@@ -18,21 +15,19 @@ from typing import IO, Any, Final, NamedTuple
 import python_calamine
 
 from cartnet.importer.rows.appearance import (
+    THREE_DECIMALS,
     NumberFormats,
     hidden_xls_rows,
-    hidden_xlsx_rows,
-    read_comments,
     struck_xls_rows,
-    struck_xlsx_rows,
-    uncalculated_xlsx_cells,
+    xls_comments,
     xls_number_formats,
     xls_shows_three_decimals,
-    xlsx_number_formats,
-    xlsx_shows_three_decimals,
 )
 from cartnet.importer.rows.errors import UnreadableFile
-from cartnet.importer.rows.letters import column_position
-from cartnet.importer.rows.ods_layout import OdsLayout
+from cartnet.importer.rows.ods_layout import ODS_CONTENT, OdsLayout
+from cartnet.importer.rows.sheet_layout import SheetLayout
+from cartnet.importer.rows.workbook_parts import WorkbookParts
+from cartnet.importer.rows.xlsx_layout import XlsxLayout, find_workbook
 
 IMPORT_WORKBOOK_BYTES_MAX: Final = 16 * 1024 * 1024
 """The largest workbook. Unlike a CSV file, a workbook is read into memory."""
@@ -67,10 +62,6 @@ _OLD_EXCEL: Final = re.compile(
 )
 """Matches the first record of an Excel 2 to 4 sheet, or of an Excel 4 workbook."""
 
-_CELL_REFERENCE: Final = re.compile(
-    rb'<c [^<>]*\br="([A-Z]{1,3})([0-9]{1,7})"[^<>]*(?<!/)>'
-)
-"""Matches the reference of a cell that has content, and not just formatting."""
 _FLOAT_FORMAT: Final = ".15g"
 """Excel shows 15 significant digits, but stores 8.59 as 8.5899999999999999."""
 
@@ -78,11 +69,6 @@ NO_RESULT: Final = "#UNCALCULATED!"
 """The error that stands for a formula without a result, which would read as empty."""
 
 _MIB: Final = 1024**2
-
-_DAMAGED: Final = (
-    *(zipfile.BadZipFile, zlib.error, EOFError, OSError, ValueError),
-    *(RuntimeError, NotImplementedError, struct.error),
-)
 
 
 def is_workbook(file: IO[bytes]) -> bool:
@@ -126,8 +112,7 @@ class Workbook:
 
     def __init__(self, file: IO[bytes]) -> None:
         data = read_workbook_bytes(file)
-        if data.startswith(_ZIP):
-            _check_size(data)
+        self._layout = _open_layout(data) if data.startswith(_ZIP) else None
         with _explained_errors():
             self._workbook = python_calamine.load_workbook(io.BytesIO(data))
         self._data = data
@@ -152,7 +137,10 @@ class Workbook:
         rows: Iterator[Sequence[object]] = sheet.iter_rows(
             preserve_errors=with_errors, empty_as_none=False
         )
-        uncalculated = uncalculated_xlsx_cells(self._data, name) if with_errors else {}
+        uncalculated = defaultdict[int, list[int]](list)
+        if with_errors:
+            for number, column in self._sheet_layout(name).uncalculated:
+                uncalculated[number].append(column)
         for number, row in enumerate(rows, 1):
             if number > IMPORT_WORKBOOK_ROWS_MAX:
                 raise UnreadableFile(
@@ -172,7 +160,7 @@ class Workbook:
         try:
             ranges = self._sheet(name).merged_cell_ranges
         except python_calamine.MergedCellsNotSupported:
-            ranges = self._ods.merged_ranges(name)
+            ranges = self._sheet_layout(name).merged
         merged: MergedCells = defaultdict(list)
         for (top, left), (bottom, right) in ranges:
             merged[top + 1].append(MergedCell(range(left, right + 1), bottom + 1))
@@ -182,42 +170,44 @@ class Workbook:
         """Return the numbers of a sheet's hidden rows, or None if they are unknown."""
         if self._data.startswith(_OLE):
             return self._hidden_xls_rows.get(name)
-        return hidden_xlsx_rows(self._data, name).union(self._ods.hidden_rows(name))
+        return frozenset(self._layout.sheet(name).hidden_rows) if self._layout else None
 
     def struck_rows(self, name: str, columns: Sequence[int]) -> frozenset[int]:
         """Return a sheet's rows with struck-out text in any of ``columns``."""
         if self._data.startswith(_OLE):
             return struck_xls_rows(self._data, name, columns)
-        in_ods = self._ods.struck_rows(name, columns)
-        return struck_xlsx_rows(self._data, name, columns).union(in_ods)
+        return self._sheet_layout(name).struck_rows(columns)
 
     def number_formats(self, name: str, having: str = "") -> NumberFormats:
         if self._data.startswith(_OLE):
             return xls_number_formats(self._data, name, having)
-        in_xlsx = xlsx_number_formats(self._data, name, having)
-        return in_xlsx or self._ods.number_formats(name, having)
+        return self._sheet_layout(name).number_formats(having)
 
     def shows_three_decimals(self, name: str, column: int) -> bool:
         """Return whether a column of an Excel sheet shows 1.25 as 1.250."""
         if self._data.startswith(_OLE):
             return xls_shows_three_decimals(self._data, name, column)
-        return xlsx_shows_three_decimals(self._data, name, column)
+        if not isinstance(self._layout, XlsxLayout):
+            return False
+        formats = set(self._layout.sheet(name).columns[column].formats)
+        return any(map(THREE_DECIMALS.search, formats))
 
     @cached_property
     def comments(self) -> list[str]:
-        return read_comments(self._data)
-
-    @cached_property
-    def _ods(self) -> OdsLayout:
-        return OdsLayout(self._data, IMPORT_WORKBOOK_ROWS_MAX)
+        return self._layout.comments() if self._layout else xls_comments(self._data)
 
     @cached_property
     def _hidden_xls_rows(self) -> dict[str, frozenset[int]]:
         return hidden_xls_rows(self._data)
 
+    def _sheet_layout(self, name: str) -> SheetLayout:
+        return self._layout.sheet(name) if self._layout else SheetLayout()
+
     def _sheet(self, name: str) -> python_calamine.CalamineSheet:
         if self._loaded is None or self._loaded.name != name:
             self._loaded = None
+            if isinstance(self._layout, XlsxLayout):
+                _check_cells(*self._layout.sheet(name).span)
             with _explained_errors():
                 sheet = self._load_sheet(name)
             if sheet.end is not None:
@@ -265,8 +255,23 @@ def to_cell(value: object) -> str | Decimal:
             return str(value)
 
 
-def _check_size(data: bytes) -> None:
-    """Reject a workbook that would need far more memory than its file size.
+def _open_layout(data: bytes) -> XlsxLayout | OdsLayout | None:
+    """Check a zipped workbook's size, and return its layout if it consists of XML."""
+    parts = WorkbookParts(data)
+    if parts.unzipped_size > IMPORT_UNZIPPED_BYTES_MAX:
+        raise UnreadableFile(
+            "the workbook is larger than "
+            f"{IMPORT_UNZIPPED_BYTES_MAX // _MIB} MiB when uncompressed"
+        )
+    if workbook := find_workbook(parts):
+        return XlsxLayout(parts, workbook)
+    if ODS_CONTENT in parts.paths:
+        return OdsLayout(parts, IMPORT_WORKBOOK_ROWS_MAX)
+    return None
+
+
+def _check_cells(rows: int, columns: int) -> None:
+    """Reject a sheet that would need far more memory than its file size.
 
     A sheet needs memory for the whole rectangle that its cells span. One stray cell in
     the bottom right corner makes that 17 billion cells.
@@ -274,32 +279,6 @@ def _check_size(data: bytes) -> None:
     This check gives the usual accidents a precise message. It does not find every such
     file, so callers also limit the memory of the process that reads.
     """
-    try:
-        with zipfile.ZipFile(io.BytesIO(data)) as parts:
-            if sum(part.file_size for part in parts.infolist()) > (
-                IMPORT_UNZIPPED_BYTES_MAX
-            ):
-                raise UnreadableFile(
-                    "the workbook is larger than "
-                    f"{IMPORT_UNZIPPED_BYTES_MAX // _MIB} MiB when uncompressed"
-                )
-            for name in parts.namelist():
-                if name.startswith("xl/worksheets/") and name.endswith(".xml"):
-                    _check_span(parts.read(name))
-    except _DAMAGED:
-        raise UnreadableFile("the workbook is damaged: save it again") from None
-
-
-def _check_span(sheet: bytes) -> None:
-    rows, column = 0, b""
-    for reference in _CELL_REFERENCE.finditer(sheet):
-        rows = max(rows, int(reference[2]))
-        if (len(reference[1]), reference[1]) > (len(column), column):
-            column = reference[1]
-    _check_cells(rows, 1 + (column_position(column.decode()) or 0))
-
-
-def _check_cells(rows: int, columns: int) -> None:
     if rows * columns > IMPORT_WORKBOOK_CELLS_MAX:
         raise UnreadableFile(
             f"a sheet spans {rows} rows and {columns} columns: delete any "

@@ -29,6 +29,19 @@ class Collector(Protocol[T]):
     def end(self, name: str) -> None: ...
 
 
+def create_parser(document: str) -> expat.XMLParserType:
+    """Return a parser that rejects entities. Its message uses the noun ``document``."""
+
+    def reject_entity(*_: object) -> NoReturn:
+        raise UnreadableFile(f"a {document} must not declare entities: export it again")
+
+    parser = expat.ParserCreate()
+    parser.buffer_text = True
+    parser.specified_attributes = True  # A DTD's defaults can multiply, like entities.
+    parser.EntityDeclHandler = reject_entity
+    return parser
+
+
 def parse_records[T](
     chunks: Iterable[str], collector: Collector[T], characters_max: int, document: str
 ) -> Iterator[T]:
@@ -37,17 +50,10 @@ def parse_records[T](
     :raises UnreadableFile: if the XML is malformed or declares entities, or if a record
         has more than about ``characters_max`` characters.
     """
-
-    def reject_entity(*_: object) -> NoReturn:
-        raise UnreadableFile(f"a {document} must not declare entities: export it again")
-
-    parser = expat.ParserCreate()
-    parser.buffer_text = True
-    parser.specified_attributes = True  # A DTD's defaults can multiply, like entities.
+    parser = create_parser(document)
     parser.StartElementHandler = collector.start
     parser.EndElementHandler = collector.end
     parser.CharacterDataHandler = collector.add_text
-    parser.EntityDeclHandler = reject_entity
     pending = 0
     try:
         for number, chunk in enumerate(chunks):

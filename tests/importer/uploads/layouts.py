@@ -103,7 +103,7 @@ def as_xlsx(*pages):
             f"<worksheet><sheetData>{rows}</sheetData>"
             f"<mergeCells>{merged}</mergeCells></worksheet>"
         )
-    return _with_parts(workbook({page.name: [] for page in pages}), parts)
+    return with_parts(workbook({page.name: [] for page in pages}), parts)
 
 
 def _xlsx_cell(name, cell):
@@ -136,7 +136,7 @@ def as_ods(*pages):
         "</office:automatic-styles><office:body><office:spreadsheet>"
         f"{tables}</office:spreadsheet></office:body></office:document-content>"
     )
-    return _with_parts(libreoffice([]), {"content.xml": content})
+    return with_parts(libreoffice([]), {"content.xml": content})
 
 
 def _ods_cell(cell):
@@ -160,9 +160,16 @@ def _ods_cell(cell):
     )
 
 
-def _with_parts(data, parts):
+def with_parts(data, parts):
     result = io.BytesIO()
     with zipfile.ZipFile(io.BytesIO(data)) as old, zipfile.ZipFile(result, "w") as new:
         for name, part in ({n: old.read(n) for n in old.namelist()} | parts).items():
             new.writestr(name, part)
     return result.getvalue()
+
+
+def rewritten(data, rewrite):
+    """Return a workbook with a function applied to the text of each XML part."""
+    with zipfile.ZipFile(io.BytesIO(data)) as parts:
+        names = (name for name in parts.namelist() if name.endswith(".xml"))
+        return with_parts(data, {n: rewrite(parts.read(n).decode()) for n in names})

@@ -49,8 +49,8 @@ def prefixed_cell(column: str, row: int) -> bytes:
 HUGE = {
     "repeated cells": (repeated_cells(90_000, 1_000), OUT_OF_MEMORY),
     "repeated long text": (repeated_cells(100, 300, "x" * 90_000), OUT_OF_MEMORY),
-    "namespace prefix": (prefixed_cell("ZZ", 130_000), OUT_OF_MEMORY),
-    "fits in memory": (prefixed_cell("ZZ", 8_000), "8000 rows and 702 columns"),
+    "namespace prefix": (prefixed_cell("ZZ", 130_000), "130000 rows and 702 columns"),
+    "fits in memory": (repeated_cells(8_000, 702), "8002 rows and 702 columns"),
 }
 
 
@@ -84,8 +84,8 @@ def test_console_answers_400(case: str, shopping: ConsoleHarness) -> None:
 
 @linux_only
 def test_command_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    path = tmp_path / "huge.xlsx"
-    path.write_bytes(HUGE["namespace prefix"][0])
+    path = tmp_path / "huge.ods"
+    path.write_bytes(HUGE["repeated cells"][0])
     ini = tmp_path / "cartnet.ini"  # The demo's balancers may be running.
     groups = zip(("balancer", "shard:s1", "inventory"), free_ports(3), strict=True)
     ini.write_text("".join(f"[{s}]\nreplicas = 127.0.0.1:{p}\n" for s, p in groups))
