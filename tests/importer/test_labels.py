@@ -191,7 +191,11 @@ def test_another_programs_tax_class_keeps_the_shops() -> None:
 
 @pytest.mark.parametrize(
     ("cell", "warning"),
-    [("30-10-01", "in the past"), ("31-10-30", "year last"), ("2030-06-15", "^$")],
+    [
+        ("2001-10-30", "in the past"),
+        ("2030-07-15T23:00-05:00", "on another day"),
+        ("2030-06-15", "^$"),
+    ],
 )
 def test_doubtful_date(cell: str, warning: str) -> None:
     assert re.search(warning, warnings(table({"preorder_date": cell})))

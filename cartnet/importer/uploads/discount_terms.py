@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from contextlib import suppress
-from datetime import UTC, date, datetime, timedelta
+from datetime import timedelta
 from decimal import Decimal
 from typing import Final
 from zoneinfo import ZoneInfo
@@ -14,10 +14,9 @@ from msgspec import UNSET
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.importer.fields.cells.currencies import can_mean, currency_in
-from cartnet.importer.fields.cells.dates import parse_named_month
+from cartnet.importer.fields.cells.date_cells import AmbiguousDate, parse_date
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number, to_minor_units
-from cartnet.importer.products.prices.sale_dates import possible_dates
 from cartnet.shop.discounts.results import Discount
 from cartnet.shop.settings.model import Settings
 
@@ -139,31 +138,20 @@ def _parse_time(cells: Cells, column: str, shop: Settings) -> int | None:
         return None
     if re.fullmatch("@[0-9]{1,11}", text):  # Unix seconds
         return int(text[1:])
-    if re.fullmatch("[0-9]{9,}", text):
-        # Unix seconds or milliseconds. From 2033 on, they look like 2030123112.
-        if re.fullmatch("1[0-9]{9}([0-9]{3})?", text):
-            return int(text[:10])
-        raise Skipped(f"The {column} is unclear. Write dates as 2030-12-31.")
-    with suppress(ValueError, OverflowError):
-        text = _with_iso_date(re.sub(" UTC$", "Z", text))
-        time = datetime.fromisoformat(re.sub(" (?=[-+])", "", text))
-        zones = [time.tzinfo or ZoneInfo(shop.timezone)]
-        if cells["database"]:  # Most databases store UTC without saying so.
-            zones.append(time.tzinfo or UTC)
-        is_whole_day = column == "last day" and len(text) <= len("2030-12-31")
-        if is_whole_day and not cells["excludes last day"]:
-            time += timedelta(days=1)
-        times = [int(time.replace(tzinfo=zone).timestamp()) for zone in zones]
-        return max(0, max(times) if column == "start" else min(times))
-    raise Skipped(f"The {column} is unclear. Write dates as 2030-12-31.")
-
-
-def _with_iso_date(text: str) -> str:
-    """Rewrite a text's date as ISO 8601, or raise ValueError if it is ambiguous."""
-    if found := re.match(r"\d+([-/]|\. ?)\d+([-/]|\. ?)\d+", text):
-        # 30-12-31 may begin with its year, and 31.12.99 may be in the last century.
-        if not re.search(r"\d{4}|\. ?[0-5]\d$", found[0]):
-            raise ValueError(text)
-        (day,) = set(possible_dates(found[0].replace(" ", ""), date.min)) - {date.min}
-        return f"{day}{text[found.end() :]}"
-    return str(parse_named_month(text) or text)
+    zones = [ZoneInfo(shop.timezone)]
+    if cells["database"]:  # Most databases store UTC without saying so.
+        zones.append(ZoneInfo("UTC"))
+    includes_day = column == "last day" and not cells["excludes last day"]
+    times = []
+    try:
+        for zone in zones:
+            cell = parse_date(text, zone)
+            moment = cell.only_reading()
+            if includes_day and not cell.has_time:
+                moment += timedelta(days=1)
+            times.append(int(moment.timestamp()))
+    except AmbiguousDate as error:
+        raise Skipped(f"The {column} is unclear: {error}.") from None
+    except ValueError, OverflowError:
+        raise Skipped(f"The {column} is unclear. Write dates as 2030-12-31.") from None
+    return max(0, max(times) if column == "start" else min(times))

@@ -6,9 +6,8 @@ A title becomes the first line of the text, and HTML becomes plain text. Email a
 addresses are removed from texts and replies, and a name that has one is left out.
 Judge.me's full names are shortened to the first name and an initial.
 
-A time without a zone is in the shop's time zone, except in ``comment_date_gmt``. A date
-such as ``03/04/2025`` is read only if another date in the file shows whether the day or
-the month comes first.
+The times in ``comment_date_gmt`` are in UTC. A date such as ``03/04/2025`` is read only
+if another date in the file shows whether the day or the month comes first.
 """
 
 from __future__ import annotations
@@ -17,11 +16,11 @@ import re
 import unicodedata
 from collections.abc import Iterable
 from contextlib import suppress
-from datetime import date, datetime, time, timedelta, timezone, tzinfo
+from datetime import UTC, tzinfo
 from ipaddress import ip_address
 from typing import Final
 
-from cartnet.importer.fields.cells.dates import parse_named_month
+from cartnet.importer.fields.cells.date_cells import AmbiguousDate, Order, parse_date
 from cartnet.importer.fields.cells.html_text import html_in, plain_line, plain_text
 from cartnet.importer.rows.text import one_line, shorten
 from cartnet.shop.product_reviews.calls import REVIEW_NAME_CHARACTERS_MAX
@@ -35,18 +34,8 @@ _ADDRESS: Final = re.compile(
     r"|(?<![\w:])[0-9a-fA-F]{1,4}(?::[0-9a-fA-F]{0,4}){3,7}(?![\w:])"
 )
 _LINE_BREAK: Final = re.compile(r"(?i)(?:<br ?/?>)?(?:\r\n?|\n)")
-_TIME: Final = re.compile(
-    r"(?i)[ t,]+(\d\d?):(\d\d)(?::(\d\d)(?:[.,]\d+)?)? ?([ap]m)?"
-    r" ?(z|utc|gmt)? ?(?:([+-])(\d\d):?(\d\d)?)?$"
-)
-_YEAR_FIRST: Final = re.compile(r"(\d{4})[-/.](\d\d?)[-/.](\d\d?)")
-_YEAR_LAST: Final = re.compile(r"(\d\d?)([-/.]) ?(\d\d?)\2 ?(\d{4}|\d\d)\b")
-_DATE_CHARACTERS_MAX: Final = 60
 
 _BAD_DATE: Final = "The date is missing or cannot be read. Write it as in 2025-03-24."
-_AMBIGUOUS_DATE: Final = (
-    "The date may begin with the day or with the month. Write it as in 2025-03-24."
-)
 
 
 class Skipped(Exception):
@@ -102,47 +91,28 @@ class DateReader:
     """
 
     def __init__(self, cells: Iterable[str]) -> None:
-        self._is_day_first = self._is_month_first = False
-        for found in filter(None, map(_YEAR_LAST.match, cells)):
-            self._is_day_first |= int(found[1]) > 12 >= int(found[3])
-            self._is_month_first |= int(found[3]) > 12 >= int(found[1])
+        shown: set[Order] = set()
+        for cell in cells:
+            with suppress(ValueError):
+                ((order, moment),) = parse_date(cell, UTC).readings.items()
+                if moment.day > 12 and order is not Order.EVIDENT:
+                    shown.add(order)
+        self._order = shown.pop() if len(shown) == 1 else Order.EVIDENT
 
     def read(self, cell: str, zone: tzinfo) -> int:
         """Return a time in seconds since 1970.
 
         :param zone: The time zone to assume if the cell names none.
         """
-        with suppress(ValueError, OverflowError):
-            if len(text := one_line(cell)) <= _DATE_CHARACTERS_MAX:
-                found = _TIME.search(text)
-                day = self._read_day(text[: found.start()] if found else text)
-                # Noon is on the same day in most other zones.
-                clock = _to_time(found, zone) if found else time(12, tzinfo=zone)
-                if (seconds := int(datetime.combine(day, clock).timestamp())) >= 0:
-                    return seconds
-        raise Skipped(_BAD_DATE)
-
-    def _read_day(self, text: str) -> date:
-        if found := _YEAR_FIRST.fullmatch(text):
-            return date(int(found[1]), int(found[2]), int(found[3]))
-        if found := _YEAR_LAST.fullmatch(text):
-            first, second, year = int(found[1]), int(found[3]), int(found[4])
-            is_day_first = first > 12 or first == second or found[2] == "."
-            if not is_day_first and second <= 12:
-                if self._is_day_first == self._is_month_first:
-                    raise Skipped(_AMBIGUOUS_DATE)
-                is_day_first = self._is_day_first
-            day, month = (first, second) if is_day_first else (second, first)
-            return date(year + 2000 if year < 100 else year, month, day)
-        if named := parse_named_month(text):
-            return named
-        raise Skipped(_BAD_DATE)
-
-
-def _to_time(found: re.Match[str], zone: tzinfo) -> time:
-    hour, minute, second, half, utc, sign, hours, minutes = found.groups("")
-    if sign or utc:
-        offset = timedelta(hours=int(hours or 0), minutes=int(minutes or 0))
-        zone = timezone(-offset if sign == "-" else offset)
-    whole = int(hour) % 12 + 12 * (half.lower() == "pm") if half else int(hour)
-    return time(whole, int(minute), int(second or 0), tzinfo=zone)
+        try:
+            parsed = parse_date(cell, zone)
+            moment = parsed.readings.get(self._order) or parsed.only_reading()
+        except AmbiguousDate as error:
+            raise Skipped(f"The date is unclear: {error}.") from None
+        except ValueError:
+            raise Skipped(_BAD_DATE) from None
+        if not parsed.has_time:  # Noon is on the same day in most other zones.
+            moment = moment.replace(hour=12)
+        if (seconds := int(moment.timestamp())) < 0:
+            raise Skipped(_BAD_DATE)
+        return seconds

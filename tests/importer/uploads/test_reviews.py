@@ -76,8 +76,8 @@ def test_local_time_is_used_if_wordpress_has_no_utc_time():
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
-        ({"date": "03/04/2025"}, "the day or with the month"),
-        ({"date": "", "comment_date_gmt": "03/04/2025"}, "the day or with the month"),
+        ({"date": "03/04/2025"}, "3 April 2025 or 4 March"),
+        ({"date": "", "comment_date_gmt": "03/04/2025"}, "3 April 2025 or 4 March"),
         ({"date": "2025-02-30"}, "cannot be read"),
         ({"date": "1969-12-30"}, "cannot be read"),
         ({"date": ""}, "date is missing"),

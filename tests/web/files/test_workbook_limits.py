@@ -46,11 +46,22 @@ def prefixed_cell(column: str, row: int) -> bytes:
     )
 
 
+def distant_ods_cell(row: int, column: int) -> bytes:
+    return libreoffice(
+        ROWS,
+        more=f'<table:table-row table:number-rows-repeated="{row - len(ROWS) - 1}">'
+        "<table:table-cell/></table:table-row><table:table-row>"
+        f'<table:table-cell table:number-columns-repeated="{column - 1}"/>'
+        '<table:table-cell office:value-type="float" office:value="1"/>'
+        "</table:table-row>",
+    )
+
+
 HUGE = {
     "repeated cells": (repeated_cells(90_000, 1_000), OUT_OF_MEMORY),
     "repeated long text": (repeated_cells(100, 300, "x" * 90_000), OUT_OF_MEMORY),
     "namespace prefix": (prefixed_cell("ZZ", 130_000), "130000 rows and 702 columns"),
-    "fits in memory": (repeated_cells(8_000, 702), "8002 rows and 702 columns"),
+    "fits in memory": (distant_ods_cell(8_000, 702), "8000 rows and 702 columns"),
 }
 
 

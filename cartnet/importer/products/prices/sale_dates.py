@@ -6,12 +6,17 @@ A time without an offset is in the shop's time zone. A sale includes its last da
 from __future__ import annotations
 
 import re
-from contextlib import suppress
-from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
+from datetime import UTC, date, datetime, time, timedelta
 from typing import TYPE_CHECKING, Final, NamedTuple
 from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import format_amount
+from cartnet.importer.fields.cells.date_cells import (
+    AmbiguousDate,
+    DateCell,
+    is_no_date,
+    parse_date,
+)
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number, to_minor_units
 from cartnet.importer.products.errors import InvalidCell
@@ -22,18 +27,8 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.context import Context
     from cartnet.importer.fields.product_rows import ProductRow
 
-_DATE: Final = re.compile(r"(\d{1,4})[-./](\d{1,2})[-./](\d{1,4})(?!\d)")
-_TIME: Final = re.compile(
-    r"[ T,]+(?P<hour>[01]?\d|2[0-3]):(?P<minute>[0-5]\d)(?::(?P<second>[0-5]\d)[.\d]*)?"
-    r"\s?(?P<half>[AP]M)?"
-    r"\s?(?P<offset>Z|(?P<hours>[-+](?:0\d|1[0-4])):?(?P<minutes>[0-5]\d)?)?",
-    re.IGNORECASE,
-)
-_SALE_CELL: Final = re.compile(r"([\d.,]+)(?: from (\S+))?(?: until (\S+))?")
-_NO_DATE: Final = "0000-00-00"
+_SALE_CELL: Final = re.compile(r"([\d.,]+)(?: from (.+?))?(?: until (.+))?")
 _UNKNOWN: Final = "?"
-_CENTURY: Final = 2000
-_DAY_SECONDS: Final = 24 * 3600
 
 
 class Period(NamedTuple):
@@ -96,32 +91,25 @@ def read_period(row: ProductRow, context: Context) -> Period | None:
 
 def _possible_times(text: str, zone: str, is_end: bool) -> set[int]:
     """Return each Unix time that a start or an end may mean, within a sale's limits."""
-    if not text or text.startswith(_NO_DATE):
+    if is_no_date(text):
         return {LAST_SALE_TIME if is_end else 0}
-    day = _DATE.match(text)
-    clock, seconds = time(tzinfo=ZoneInfo(zone)), _DAY_SECONDS * is_end
-    if found := day and _TIME.match(text, day.end()):
-        clock = _read_clock(found, ZoneInfo(zone))
+    try:
+        cell = parse_date(text, ZoneInfo(zone))
+    except ValueError:
+        return set()
+    return {_to_seconds(each, cell, is_end) for each in cell.readings.values()}
+
+
+def _to_seconds(moment: datetime, cell: DateCell, is_end: bool) -> int:
+    """Return a reading of a cell as a Unix time, within a sale's limits."""
+    seconds = moment.timestamp()
+    if is_end and moment.date() < date.max:
         # Platforms write the last day with a time of 0:00, or with one of 23:59.
-        if found["offset"] or clock.replace(tzinfo=None) != time():
-            seconds = 60 - clock.second if is_end and clock.minute == 59 else 0
-    moments = (
-        datetime.combine(min(each, date(9999, 12, 30)), clock)
-        + timedelta(seconds=seconds)
-        for each in possible_dates(text, date.min)
-    )
-    return {min(max(0, int(each.timestamp())), LAST_SALE_TIME) for each in moments}
-
-
-def _read_clock(found: re.Match[str], zone: tzinfo) -> time:
-    hour = int(found["hour"])
-    if half := found["half"]:
-        hour = hour % 12 + 12 * (half.upper() == "PM")
-    if found["offset"]:
-        hours = found["hours"] or "+00"
-        minutes = int(hours[0] + (found["minutes"] or "0"))
-        zone = timezone(timedelta(hours=int(hours), minutes=minutes))
-    return time(hour, int(found["minute"]), int(found["second"] or 0), tzinfo=zone)
+        if moment.time() == time() and not cell.has_zone:
+            seconds = (moment + timedelta(days=1)).timestamp()
+        elif moment.minute == 59:
+            seconds += 60 - moment.second
+    return min(max(0, int(seconds)), LAST_SALE_TIME)
 
 
 def format_sale(sale: ScheduledSale, decimals: int, decimal: str) -> str:
@@ -140,7 +128,7 @@ def parse_sale(text: str, context: Context) -> ScheduledSale:
     """
     decimals = context.currency.decimals
     if found := _SALE_CELL.fullmatch(text):
-        with suppress(ValueError):
+        try:
             value = parse_number(found[1], decimals).value
             price, _ = to_minor_units(found[1], value, decimals, is_cents=False)
             zone = context.options.timezone
@@ -148,6 +136,10 @@ def parse_sale(text: str, context: Context) -> ScheduledSale:
             return ScheduledSale(
                 price, starts_at, _parse_time(found[3], zone, is_end=True)
             )
+        except AmbiguousDate as error:
+            raise InvalidCell("scheduled_sale", str(error)) from None
+        except ValueError:
+            pass
     raise InvalidCell(
         "scheduled_sale",
         "expected a price with a start and a later end, such as 9.90 from 2030-06-01"
@@ -162,40 +154,7 @@ def _parse_time(text: str | None, zone: str, *, is_end: bool) -> int | None:
     """
     if text is None:
         return None
-    is_exact = text.endswith("Z")
-    (at,) = _possible_times(text, zone, is_end and not is_exact)
-    return at
-
-
-def parse_exact_time(text: str, zone: str) -> int:
-    """Read a date with an optional time of day, and nothing else, as a Unix time.
-
-    :raises ValueError: if the text is invalid or ambiguous.
-    """
-    day = _DATE.match(text)
-    if day is None or not (day[0] == text or _TIME.fullmatch(text, day.end())):
-        raise ValueError("the text is no date, or has more than a time after it")
-    (at,) = _possible_times(text, zone, is_end=False)
-    return at
-
-
-def possible_dates(text: str, default: date) -> list[date]:
-    """Return each date that a text may mean."""
-    if not text or text.startswith(_NO_DATE):
-        return [default]
-    match = _DATE.match(text)
-    if match is None:
-        return []
-    first, second, third = map(int, match.groups())
-    if len(match[1]) > 2:
-        orders = [(first, second, third)]
-    else:
-        year = third if len(match[3]) > 2 else _CENTURY + third
-        orders = [(year, second, first)]
-        if "." not in match[0]:  # Dates with dots always have the day first.
-            orders.append((year, first, second))
-    dates = []
-    for order in orders:
-        with suppress(ValueError):
-            dates.append(date(*order))
-    return dates
+    if is_no_date(text):
+        return LAST_SALE_TIME if is_end else 0
+    cell = parse_date(text, ZoneInfo(zone))
+    return _to_seconds(cell.only_reading(), cell, is_end and not text.endswith("Z"))

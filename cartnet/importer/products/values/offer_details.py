@@ -3,25 +3,29 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
-from contextlib import suppress
-from datetime import date
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Final
+from zoneinfo import ZoneInfo
 
 import msgspec
 
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
-from cartnet.importer.fields.cells.dates import parse_named_month
+from cartnet.importer.fields.cells.date_cells import (
+    AmbiguousDate,
+    is_no_date,
+    parse_date,
+)
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.products.edits import is_exported_date
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import parse_options
-from cartnet.importer.products.prices.sale_dates import parse_exact_time, possible_dates
 from cartnet.importer.rows.text import quoted, shorten
 from cartnet.shop.catalogue.details import (
     CHOICES_BYTES_MAX,
     CHOICES_MAX,
+    LAST_SALE_TIME,
     TEXT_CHARACTERS_MAX,
     TextField,
     check_choices,
@@ -31,9 +35,6 @@ if TYPE_CHECKING:
     from cartnet.importer.fields.columns.headers import Header
     from cartnet.importer.fields.context import Context
     from cartnet.importer.fields.product_rows import ProductRow
-
-_SHORT_DATE: Final = re.compile(r"\d\d-\d\d-\d\d")
-"""Matches a date that may have its year first or last."""
 
 _PLACEHOLDER: Final = re.compile(r"[-–—./]+|none|null|n/?a", re.IGNORECASE)
 
@@ -45,16 +46,15 @@ def offer_fields(row: ProductRow, context: Context) -> dict[str, Any]:
     """
     header = context.header
     fields: dict[str, Any] = {}
+    if row.text("preorder_date"):
+        fields["preorder_date"] = _read_preorder_date(row, context)
+    elif header.is_own_export and "preorder_date" in row.texts:
+        fields["preorder_date"] = ""
     for name, (parse, expected) in _PARSERS.items():
-        text = _date_cell(row) if name == "preorder_date" else row.text(name)
+        text = row.text(name)
         if text or (header.is_own_export and name in row.texts):
-            try:
+            with _explained_errors(name, text, expected):
                 fields[name] = parse(text)
-            except ValueError, msgspec.ValidationError:
-                reason = f"it must be {expected}, not {quoted(text)}"
-                raise InvalidCell(name, reason) from None
-    if day := fields.get("preorder_date"):
-        _warn_of_doubtful_date(row, day, context.today)
     if text := row.text("available_from").strip():
         fields["available_from"] = _parse_opening(text, context.options.timezone)
     elif header.is_own_export and "available_from" in row.texts:
@@ -65,24 +65,43 @@ def offer_fields(row: ProductRow, context: Context) -> dict[str, Any]:
 
 
 def _parse_opening(text: str, zone: str) -> int:
+    if is_no_date(text):
+        return 0
+    with _explained_errors("available_from", text, "a time such as 2030-03-05 18:00"):
+        moment = parse_date(text, ZoneInfo(zone)).only_reading()
+    return min(max(0, int(moment.timestamp())), LAST_SALE_TIME)
+
+
+def _read_preorder_date(row: ProductRow, context: Context) -> str:
+    """Return the day as it is written, or as exported if it was only reformatted."""
+    text, zone = row.text("preorder_date").strip(), ZoneInfo(context.options.timezone)
+    if is_no_date(text):
+        return ""
+    with _explained_errors("preorder_date", text, "a date such as 2030-12-31"):
+        cell = parse_date(text, zone)
+        for each in cell.readings.values():
+            if is_exported_date(row.text("digest"), str(each.date())):
+                return str(each.date())
+        moment = cell.only_reading()
+        day, local_day = moment.date(), moment.astimezone(zone).date()
+    if day < context.today or day != local_day:
+        is_past = day < context.today
+        problem = "in the past" if is_past else "on another day in the shop's time zone"
+        text = f"The pre-order date of these items is {problem}"
+        row.note(f"{text}. Write dates as 2030-12-31", is_warning=True)
+    return str(day)
+
+
+@contextmanager
+def _explained_errors(column: str, text: str, expected: str) -> Iterator[None]:
+    """Turn an error in reading a cell's text into :class:`InvalidCell`."""
     try:
-        return parse_exact_time(text, zone)
-    except ValueError:
-        reason = f"it must be a time such as 2030-03-05 18:00, not {quoted(text)}"
-        raise InvalidCell("available_from", reason) from None
-
-
-def _warn_of_doubtful_date(row: ProductRow, day: str, today: date) -> None:
-    if is_exported_date(row.text("digest"), day):
-        return
-    if day < today.isoformat():
-        problem = "is in the past"
-    elif _SHORT_DATE.fullmatch(row.text("preorder_date")):
-        problem = "was read with the year last"
-    else:
-        return
-    text = f"The pre-order date of these items {problem}. Write dates as 2030-12-31"
-    row.note(text, is_warning=True)
+        yield
+    except AmbiguousDate as error:
+        raise InvalidCell(column, str(error)) from None
+    except ValueError, OverflowError, msgspec.ValidationError:
+        reason = f"it must be {expected}, not {quoted(text)}"
+        raise InvalidCell(column, reason) from None
 
 
 def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | None:
@@ -133,21 +152,6 @@ def _text_field_from_columns(row: ProductRow, header: Header) -> TextField | Non
     return TextField(label, min(limit, TEXT_CHARACTERS_MAX), bool(required), choices)
 
 
-def _date_cell(row: ProductRow) -> str:
-    """Return the date's cell, or the exported date if it has only been reformatted."""
-    text = row.text("preorder_date")
-    days = map(str, possible_dates(text, date.min)) if text else ()
-    return next((d for d in days if is_exported_date(row.text("digest"), d)), text)
-
-
-def _parse_date(text: str) -> str:
-    """Also accept a date that a spreadsheet has reformatted, unless it is ambiguous."""
-    if named := parse_named_month(text.strip()):
-        return named.isoformat()
-    (day,) = set(possible_dates(text.strip(), date.min))  # Else ValueError.
-    return "" if day == date.min else day.isoformat()
-
-
 def _parse_text_field(text: str) -> TextField:
     """Parse a cell such as ``label: Name | max_length: 20 | required: yes``."""
     parts = {name.lower(): value for name, value in parse_options(text).items()}
@@ -168,7 +172,6 @@ def _parse_choices(text: str) -> tuple[str, ...] | msgspec.UnsetType:
 
 
 _PARSERS: Final[dict[str, tuple[Callable[[str], object], str]]] = {
-    "preorder_date": (_parse_date, "a date with the year first, such as 2030-12-31"),
     "text_field": (
         _parse_text_field,
         f"like label: Name | max_length: 20 | required: yes (with a label of at most"
