@@ -15,7 +15,6 @@ from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.uploads import discount_plan, review_plan
 from cartnet.shop.settings.model import Settings
 from tests.importer.files import by_row, csv_text, items, parse
-from tests.importer.test_dated_sales import woocommerce
 
 ZONE = "Europe/Berlin"
 
@@ -34,7 +33,10 @@ def read_item(titles, cells, field):
 
 
 def read_sale(cell):
-    data = woocommerce(start=cell, end="")
+    data = (
+        "Type,SKU,Name,Regular price,Sale price,Date sale price starts\n"
+        f'simple,tent,Tent,200.00,100.00,"{cell}"\n'
+    )
     (item,) = items(data, ImportOptions(timezone=ZONE))
     if sale := item.scheduled_sale:
         return sale.starts_at

@@ -9,6 +9,7 @@ from types import ModuleType
 from typing import Final
 from zoneinfo import ZoneInfo
 
+from cartnet.importer.fields.cells import date_cells
 from cartnet.importer.fields.columns import column_names, known_platforms, labels
 from cartnet.importer.products import choices, option_readings
 from cartnet.importer.products.prices import reader as prices
@@ -107,6 +108,7 @@ def _describe_imports() -> Iterator[str]:
     yield read_passage(review_plan).to_markdown()
     yield _section("## Tax rates", tax_rows)
     yield _section("## Tracking numbers", shipment_rows)
+    yield _section("## Dates", date_cells)
 
 
 def _describe_exports() -> Iterator[str]:

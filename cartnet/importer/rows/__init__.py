@@ -12,18 +12,21 @@ child process with limited memory.
 
 Read in this order::
 
-    sheets.py       detects the file's format, and yields its sheets and their rows
-    errors.py       the error that rejects a whole file
-    encodings.py    decodes a text file, and picks the words that show a wrong guess
-    csv_rows.py     splits CSV into cells
-    workbooks.py    reads Excel and LibreOffice workbooks
-    old_excel.py    reads the files of Excel 2 to 4
-    xml_records.py  parses untrusted XML as a stream of records
-    wxr.py          reads the posts of WordPress's own export
-    appearance.py   finds the hidden rows and the number formats of an Excel file
-    ods_layout.py   finds the same, and the merged cells, in a LibreOffice file
-    shown_cells.py  copies the values of merged cells, and finds errors and units
-    corrections.py  applies the user's corrections to the cells
-    letters.py      converts between the positions and the letters of columns
-    text.py         escapes formulas, shortens texts and quotes cells for messages
+    sheets.py          detects the file's format, and yields its sheets and their rows
+    errors.py          the error that rejects a whole file
+    encodings.py       decodes a text file, and picks the words that show a wrong guess
+    csv_rows.py        splits CSV into cells
+    workbooks.py       reads Excel and LibreOffice workbooks
+    old_excel.py       reads the files of Excel 2 to 4
+    xml_records.py     parses untrusted XML as a stream of records
+    wxr.py             reads the posts of WordPress's own export
+    workbook_parts.py  parses the XML parts of a zipped workbook
+    appearance.py      finds the hidden rows and the number formats of an .xls file
+    sheet_layout.py    holds the same for a sheet of a zipped workbook
+    xlsx_layout.py     finds that layout in an .xlsx file
+    ods_layout.py      finds it, and the merged cells, in a LibreOffice file
+    shown_cells.py     copies the values of merged cells, and finds errors and units
+    corrections.py     applies the user's corrections to the cells
+    letters.py         converts between the positions and the letters of columns
+    text.py            escapes formulas, shortens texts and quotes cells for messages
 """

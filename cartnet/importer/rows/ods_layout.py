@@ -87,8 +87,8 @@ class _ContentReader:
         elif name in _CELLS:
             self._start_cell(attributes)
         elif name == "span":
-            style = local_names(attributes).get("style-name")
-            self._is_struck |= style in self._struck_styles
+            span = local_names(attributes)
+            self._is_struck |= span.get("style-name") in self._struck_styles
         elif name == "table-row":
             self._start_row(attributes)
         elif name == "table-column":

@@ -13,10 +13,8 @@ that databases use for them work too, such as ``min_order_amount`` or ``expiresA
     its unit, because 0.1 may mean 10%.
 :column Minimum: The minimum order amount, such as ``1250`` or ``12.50``.
 :column Start, Last day, End: A date such as ``2030-12-31``, ``1.5.30`` or
-    ``1 May 2030``, in the shop's time zone. A date in digits may have a time.
-    ``03/04/2030`` is skipped, because it has two readings. A year of two digits must be
-    below 60, in a date with dots. A code still works on its ``Last day``, but not on
-    the day of its ``End`` (or ``Expires``).
+    ``1 May 2030``, with or without a time. A code still works on its ``Last day``, but
+    not on the day of its ``End`` (or ``Expires``).
 :column Usage limit, Usage limit per user: A whole number, or nothing for no limit. The
     limit per user can only be 1. A 0 means no limit only in WooCommerce's files, and in
     lists with its titles ``discount_type`` and ``coupon_amount``.

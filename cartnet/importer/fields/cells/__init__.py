@@ -6,6 +6,7 @@ Read in this order::
     currencies.py        recognises the currency in a title or a cell
     price_remarks.py     separates a price from words such as "from" and "per kg"
     dates.py             recognises the dates that spreadsheets make of prices and SKUs
+    date_cells.py      reads a cell that gives a date, for every upload
     flags.py             the words for yes and no
     legends.py           recognises a colour legend, such as "Grey rows: sold out"
     shortcodes.py        removes WordPress's shortcodes

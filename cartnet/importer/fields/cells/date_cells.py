@@ -12,7 +12,8 @@ unless it ends in ``Z``, ``UTC`` or an offset such as ``+01:00``. A cell with an
 else, such as ``EST`` or ``or later``, is not read.
 
 ``03/04/2030`` and ``30-12-31`` can each be read in two ways, so their rows are refused
-with a message. A sale instead gets the shorter period, with a warning.
+with a message. Another platform's sale instead gets the shorter period, with a warning.
+A pre-order keeps only the day.
 """
 
 from __future__ import annotations
