@@ -5,15 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, assert_never
 
 from cartnet.replication.objects import group
-from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.carts import read_ahead
 from cartnet.shop.checkout import clients
 from cartnet.shop.machines.machine import RuleTable
-from cartnet.shop.pages.commands import RemovePage
-from cartnet.shop.redirects import page_links
 from cartnet.shop.sales import rules as sales
 from cartnet.shop.settings.commands import SaveSettings
 
@@ -118,9 +116,6 @@ class InventoryMachine:
         if isinstance(command, SaveSettings):
             # The settings' own rule cannot do this: the catalogue builds on them.
             sales.follow_settings(tables, index)
-        if isinstance(command, RemovePage) and not isinstance(result, CommandRejected):
-            # Likewise, the settings and the redirects build on the pages.
-            page_links.remove_links(tables, command.slug)
         return result
 
 

@@ -249,6 +249,3 @@ OPEN_DEBTS: Final = Capability(versions.V15)
 
 SUCCESSION: Final = Capability(versions.V15)
 """A product keeps its values, sales and codes when it loses variants or its group."""
-
-UNLINKED_PAGES: Final = Capability(versions.V15)
-"""Removing a page also removes its link from the settings."""

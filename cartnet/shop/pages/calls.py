@@ -123,8 +123,7 @@ REMOVE_PAGE: Final = Call(
     "remove_page",
     RemovePageArgs,
     "staff",
-    "Remove a page. Unless its address redirects, this also removes it from the"
-    " settings `pages` and `accept`",
+    "Remove a page. Links to it in the setting `pages` are not removed",
     http="DELETE /pages/{slug}",
     errors=("not_found", "conflict"),
     right="settings",

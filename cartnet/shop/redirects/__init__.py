@@ -19,6 +19,5 @@ Read in this order::
     former_categories.py  lists the paths of renamed and merged categories
     targets.py            checks whether the targets of redirects exist
     handlers.py           handles changes in the inventory group
-    page_links.py         takes a removed page out of the footer and the checkout
     routes.py             answers for unknown URLs without asking the inventory
 """

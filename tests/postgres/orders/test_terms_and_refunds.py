@@ -32,8 +32,6 @@ from cartnet.shop.payments.commands import (
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
-from cartnet.shop.settings import rules as settings
-from cartnet.shop.settings.entries import ShopPage
 from cartnet.shop.settings.model import (
     Settings,
 )
@@ -199,21 +197,6 @@ class TermsAndRefundTests(TwoProcessTestCase):
 
             self.assertEqual((await placing).shipping, shipping)
             self.assertNotIsInstance(await changing, CommandRejected)
-
-    async def test_removed_page_loses_its_link_once(self) -> None:
-        await self.open()
-        links = (ShopPage("A", "/pages/a"),)
-        shop = msgspec.structs.replace(GERMAN_SHOP, pages=links, accept="A")
-        await self.inventory.propose(save(shop))
-        await self.inventory.propose(PutPage(None, None, "a", "A", ""))
-        stores = [each.groups["it"] for each in self.processes]
-
-        removal = RemovePage(None, None, "a")
-        await gatherResults([each.propose(removal) for each in stores])
-
-        for each in stores:
-            saved = await each.read(settings.saved)
-            self.assertEqual((saved.version, saved.pages, saved.accept), (2, (), None))
 
     async def test_first_inserts_race(self) -> None:
         """One first save wins, and the other commands find each other's rows."""
