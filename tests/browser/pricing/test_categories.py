@@ -78,6 +78,21 @@ def test_move_replaces_the_filtered_category_and_warns(browsers, shop):
     assert categories("POT") == ["Home", "Outlet"]
 
 
+def test_move_keeps_a_category_that_a_colleague_has_added(browsers, shop):
+    shop.put_item("JAR", "Jar", category="Home", extra_categories=["Spring"])
+    page = open_page(browsers, shop, "items")
+    filter_by(page, "Spring")
+    modal = start_moving_all(page)
+    fill(modal, {"New category": "Summer"})
+    theirs = ["Spring", "Glass"]
+    shop.operator.call("change_item", {"item": "JAR", "extra_categories": theirs})
+
+    click(modal, "Move")
+
+    expect(modal).to_contain_text("The categories of Jar have changed.")
+    assert stored(shop, "JAR")["extra_categories"] == theirs
+
+
 def test_merged_category_redirects(browsers, shop):
     def merge(category, into):
         filter_by(page, category)

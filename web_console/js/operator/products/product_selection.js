@@ -7,7 +7,7 @@ import { formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { listPromotions } from "../arranging/category_moves.js";
 import { findAllItems, getItems, getRevision } from "../items/item_api.js";
-import { variantName } from "../items/item_values.js";
+import { isSame, variantName } from "../items/item_values.js";
 import { regularPrice } from "../items/sale_api.js";
 import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
@@ -198,7 +198,7 @@ export class ProductSelection {
       confirmLabel: verb,
       send: async (values, { key }) => {
         const edited = edit(values);
-        const check = () => checkPrices(chosenItems(), new Map(edited.changes), query);
+        const check = () => checkUnedited(chosenItems(), new Map(edited.changes), query);
         // Checking first spares a large edit its upload if a price has changed.
         await check();
         checkOpen();
@@ -223,25 +223,39 @@ export class ProductSelection {
 }
 
 /**
- * Refuse to overwrite a price that has been edited since `items` were read. An item may have its
- * new price already, from an attempt whose response was lost.
+ * Refuse to overwrite a price or extra categories that have been edited since `items` were read.
  *
  * @param query the search that found the items, if any; it takes fewer requests than their ids
  */
-async function checkPrices(items, changes, query) {
-  const repriced = items.filter(({ id }) => changes.get(id)?.price !== undefined);
+async function checkUnedited(items, changes, query) {
+  const isAtRisk = ({ price, extra_categories } = {}) => price !== undefined || extra_categories;
+  const checked = items.filter(({ id }) => isAtRisk(changes.get(id)));
   const found = query ? await findAllItems(query) : new Map();
-  const rest = await getItems(repriced.map(({ id }) => id).filter((id) => !found.has(id)));
-  const edits = repriced.flatMap((item) => {
-    const price = regularPrice(found.get(item.id) ?? rest.get(item.id) ?? item);
-    if (price === regularPrice(item) || price === changes.get(item.id).price) return [];
-    return `The price of ${variantName(item)} has changed to ${formatMoney(price)}.`;
+  const rest = await getItems(checked.map(({ id }) => id).filter((id) => !found.has(id)));
+  const edits = checked.flatMap((item) => {
+    const current = found.get(item.id) ?? rest.get(item.id) ?? item;
+    return describeEdit(item, current, changes.get(item.id)) ?? [];
   });
   if (edits.length === 0) return;
   const more = edits.length - NAMED_EDITS_MAX;
   if (more > 0) edits.splice(NAMED_EDITS_MAX, more, `Not listed: ${plural(more, "more change")}.`);
-  const advice = "Cancel, and check the prices before you try again.";
+  const advice = "Cancel, and check the products before you try again.";
   throw new ApiError("conflict", `${edits.join(" ")} ${advice}`);
+}
+
+/**
+ * Describe an edit of the `shown` item that a change would undo, or return null. The item may have
+ * its new value already, from an attempt whose response was lost.
+ */
+function describeEdit(shown, current, change) {
+  const price = regularPrice(current);
+  if (change.price !== undefined && price !== regularPrice(shown) && price !== change.price)
+    return `The price of ${variantName(shown)} has changed to ${formatMoney(price)}.`;
+  const hasCategoriesOf = ({ extra_categories = [] }) =>
+    isSame(extra_categories, current.extra_categories ?? []);
+  if (change.extra_categories && !hasCategoriesOf(shown) && !hasCategoriesOf(change))
+    return `The categories of ${variantName(shown)} have changed.`;
+  return null;
 }
 
 /** Find the variants of the selected products that are not selected, such as on another page. */
