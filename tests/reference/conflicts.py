@@ -550,6 +550,11 @@ CAUSES: Final = (
     ),
     Cause(
         "refund_order",
+        "shop.refunds.rules:REFUNDED_MEANWHILE",
+        "`expected_refunds` is not the number of the order's refunds",
+    ),
+    Cause(
+        "refund_order",
         "shop.refunds.rules:NOT_CHARGED",
         "The order has not been paid",
     ),

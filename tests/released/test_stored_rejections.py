@@ -47,7 +47,7 @@ NEWER_CALLS = {
     "product_reviews/rules.py": 2,
     "redirects/rules.py": 2,
     "refunds/moves.py": 1,
-    "refunds/rules.py": 11,
+    "refunds/rules.py": 12,
     "refunds/shipping_hold.py": 1,
     "sales/rules.py": 7,
     "settings/rules.py": 1,

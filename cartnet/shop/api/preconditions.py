@@ -13,4 +13,5 @@ from cartnet.shop.api.annotations import Needs
 from cartnet.shop.api.field_types import Flag, Total
 
 ExpectedVersion = Annotated[Total | None, Needs(versions.V15, "expected_version")]
+ExpectedRefunds = Annotated[Total | None, Needs(versions.V15, "expected_refunds")]
 IfAbsent = Annotated[Flag | None, Needs(versions.V15, "if_absent")]

@@ -24,6 +24,7 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
+from cartnet.shop.api.preconditions import ExpectedRefunds
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.refunds.commands import (
     MovePayment,
@@ -64,6 +65,9 @@ class RefundOrderArgs(Arguments, frozen=True):
         own exchanges are cancelled, and ``restock`` applies to their goods. An order
         whose total is not 0 is left for staff to cancel. If the exchange lacks the
         units, the call fails with the reason ``not_exchanged``.
+    :ivar expected_refunds: The number of entries that you saw in the order's
+        ``refunds``. If somebody has made another refund since then, the call fails
+        with ``conflict``.
     """
 
     order: Logged[OrderId]
@@ -79,6 +83,7 @@ class RefundOrderArgs(Arguments, frozen=True):
     internal_note: Note | None = None
     fee: Total | None = None
     exchange: Annotated[Logged[OrderId] | None, Since(versions.V15)] = None
+    expected_refunds: ExpectedRefunds = None
 
     def __post_init__(self) -> None:
         if not (self.lines or self.shipping or self.amount):

@@ -22,6 +22,7 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     :ivar restock: Whether the lines go back into stock.
     :ivar fee: A return fee to deduct from the lines and the shipping.
     :ivar exchange: The id of the free order whose returned units the lines are.
+    :ivar expected_refunds: The number of refunds that the order must have so far.
     """
 
     call = "refund_order"
@@ -38,6 +39,7 @@ class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
     internal_note: str | None = None
     fee: Annotated[int | None, Since(versions.V9)] = None
     exchange: Annotated[str | None, Since(versions.V15)] = None
+    expected_refunds: Annotated[int | None, Since(versions.V15)] = None
 
     @override
     def key_arguments(self) -> list[Any]:

@@ -58,6 +58,12 @@ BEING_REFUNDED: Final = stored_rejection(
     "Stripe is already refunding this order in full. Wait until that refund has ended.",
     {"reason": "refunding"},
 )
+REFUNDED_MEANWHILE: Final = stored_rejection(
+    "conflict",
+    "This order has a new refund, so this one was not made. Check the order's refunds"
+    " before you try again.",
+    {"field": "expected_refunds"},
+)
 TOO_MANY: Final = stored_rejection(
     "too_large", f"An order can have at most {REFUNDS_MAX} refunds."
 )
@@ -90,6 +96,8 @@ def refund(
         return NOT_CHARGED
     if _is_being_refunded(tables, order):
         return BEING_REFUNDED
+    if command.expected_refunds not in (None, order.refunds):
+        return REFUNDED_MEANWHILE
     if order.refunds >= REFUNDS_MAX:
         return TOO_MANY
     left = history.refundable(order, history.rows_of(tables, order))

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
-from tests.browser.browsers import Browsers, ShopHelper, log_in
+from tests.browser.browsers import Browsers, ShopHelper
 from tests.browser.german_shop import (
     ADDRESS,
     browsers,
@@ -64,12 +64,11 @@ def refunds(shop: ShopHelper, order: Mapping[str, Any]) -> list[int]:
 def test_a_retry_does_not_repeat_a_colleagues_refund(
     browsers: Browsers, shop: ShopHelper, failing: str
 ) -> None:
+    """The two share a login, so only the server can tell their refunds apart."""
     browsers.allow_error("ERR_FAILED")
-    order, user = place_order(shop), shop.create_account()
-    shop.operator.call("put_staff", {"user": user, "rights": ["orders", "payments"]})
-    page = browsers.page()
-    log_in(page, user)
-    page.goto(f"/operator#orders/{order['id']}")
+    browsers.allow_error("409")
+    order = place_order(shop)
+    page = open_order(browsers, shop, order)
     modal = open_refund_dialog(page, order)
     field(modal, "Extra amount").fill("2")
     page.route(f"**/orders/{order['id']}{failing}", lose_request)
@@ -81,7 +80,7 @@ def test_a_retry_does_not_repeat_a_colleagues_refund(
     field(theirs, "Extra amount").fill("2")
     confirm(theirs, "Refund")
 
-    submit_in_vain(modal, "Refund", "changed elsewhere and has a new refund")
+    submit_in_vain(modal, "Refund", "has a new refund")
     assert refunds(shop, order) == [200]
 
 

@@ -167,6 +167,20 @@ class TermsAndRefundTests(TwoProcessTestCase):
             self.assertEqual(now.status, "cancelled")
             self.assertLessEqual(sum(each.amount for each in now.refunds), order.total)
 
+    async def test_only_one_of_two_simultaneous_refunds_is_made(self) -> None:
+        await self.open()
+        (shopper,) = await self.shoppers(1)
+        order = await check_out(shopper, None)
+        terms: dict[str, Any] = {"amount": 1, "by": "operator", "expected_refunds": 0}
+
+        results = await gatherResults(
+            process.groups["s1"].propose(RefundOrder(None, key, order.id, **terms))
+            for process, key in zip(self.processes, "ab", strict=True)
+        )
+
+        (refused,) = [each for each in results if isinstance(each, CommandRejected)]
+        self.assertEqual(refused.details, {"field": "expected_refunds"})
+
     async def test_partial_restock_locks_only_its_items(self) -> None:
         await self.open()
         (shopper,) = await self.shoppers(1, "AB")

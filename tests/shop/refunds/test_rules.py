@@ -432,3 +432,16 @@ def test_random_refunds_conserve_money_tax_and_stock():
     run_state_machine_as_test(
         RefundLifecycle, settings=examples(80, stateful_step_count=20)
     )
+
+
+def test_only_one_of_two_simultaneous_refunds_is_made():
+    shop = Paid()
+    first = shop.refund("ada", amount=200, expected_refunds=0)
+
+    second = shop.refund("ben", amount=200, expected_refunds=0)
+
+    assert second.details == {"field": "expected_refunds"}
+    # A retry is not refused for its own refund, with or without the condition.
+    assert shop.refund("ada", amount=200, expected_refunds=0) == first
+    assert shop.refund("ada", amount=200) == first
+    assert len(shop.refund("next", amount=200, expected_refunds=1).refunds) == 2

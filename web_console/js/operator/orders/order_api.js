@@ -2,6 +2,7 @@
 
 import { ApiError, api } from "../../lib/api.js";
 import { normaliseText, parseInteger } from "../../lib/input.js";
+import { writeIf } from "../widgets/conditional_write.js";
 import { attempt, beforeWrite } from "../widgets/requests.js";
 import { describeChange } from "./order_labels.js";
 import { listUnmatchedPayments } from "./unmatched_payments.js";
@@ -110,13 +111,15 @@ export async function getOrder(id) {
  *
  * @param action the last part of the call's path, such as "mark" or "refunds"
  * @param isRetry whether an earlier attempt with this key may have succeeded
+ * @param condition arguments by which the server refuses the action if it is outdated
  * @returns {Promise<Api.Order>}
  * @throws ApiError
  */
-export async function updateOrder(order, action, body, { key, isRetry = false }) {
-  if (action !== "note") await rejectOutdatedAction(order, action, body, isRetry);
+export async function updateOrder(order, action, body, { key, isRetry = false, condition = {} }) {
+  // A retry would mistake its own effect for somebody else's change.
+  if (action !== "note" && !isRetry) await rejectOutdatedAction(order, action, body);
   const path = `/orders/${encodeURIComponent(order.id)}/${action}`;
-  const result = await api("POST", path, { body, key }).catch((error) => {
+  const result = await writeIf("POST", path, condition, { body, key }).catch((error) => {
     if (error.outcomeUnknown) unconfirmed.add(order);
     throw error;
   });
@@ -125,25 +128,14 @@ export async function updateOrder(order, action, body, { key, isRetry = false })
 }
 
 /** Throw a conflict if a change since the order was `shown` affects an action. */
-async function rejectOutdatedAction(shown, action, body, isRetry) {
-  // A retry would mistake its own effect for such a change. A refund is checked all the same,
-  // because a colleague may have made it meanwhile, and the customer would be paid twice.
-  if (isRetry && action !== "refunds") return;
+async function rejectOutdatedAction(shown, action, body) {
   const current = await beforeWrite(getOrder(shown.id));
   const change = describeChange(shown, current) ?? describeNewDetail(shown, current, action, body);
-  if (change === null || (isRetry && (await hasOwnRefund(shown, current)))) return;
-  const message =
-    unconfirmed.has(shown) && !isRetry
-      ? `This order ${change}, perhaps from your earlier attempt. This attempt was not applied.`
-      : `This order was changed elsewhere and ${change}. Your change was not applied.`;
+  if (change === null) return;
+  const message = unconfirmed.has(shown)
+    ? `This order ${change}, perhaps from your earlier attempt. This attempt was not applied.`
+    : `This order was changed elsewhere and ${change}. Your change was not applied.`;
   throw new ApiError("conflict", message);
-}
-
-/** Resolve to whether the user has made a refund since an order was `shown`. */
-async function hasOwnRefund(shown, { changes = [] }) {
-  const { user } = await beforeWrite(api("GET", "/session"));
-  const isNew = (refund) => refund && !shown.refunds?.some(({ id }) => id === refund);
-  return changes.some(({ by, refund }) => by === user && isNew(refund));
 }
 
 /** Describe a changed detail that an action would replace or rely on, or return null. */

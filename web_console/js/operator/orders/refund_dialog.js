@@ -42,6 +42,7 @@ export function refundRoute(/** @type {Api.Order} */ { total, payment, disputes 
  */
 export function openRefundDialog(order, notes, done, { units, original }) {
   const form = new RefundForm(order, units ?? []);
+  const condition = { expected_refunds: order.refunds?.length ?? 0 };
   openFormDialog({
     title: `Refund order ${orderName(order)}`,
     notice: [
@@ -53,7 +54,7 @@ export function openRefundDialog(order, notes, done, { units, original }) {
     content: [form.element, notes.map(({ element }) => element), form.summary],
     confirmLabel: "Refund",
     send: ({ refund, note, internal_note }, options) =>
-      updateOrder(order, "refunds", { ...refund, note, internal_note }, options),
+      updateOrder(order, "refunds", { ...refund, note, internal_note }, { ...options, condition }),
     done,
   });
 }

@@ -11,7 +11,7 @@ import { ApiError, api } from "../../lib/api.js";
  * @template {string} Path
  * @param {Method} method
  * @param {Path} path
- * @param {{ expected_version?: number, if_absent?: boolean }} condition
+ * @param {{ expected_version?: number, expected_refunds?: number, if_absent?: boolean }} condition
  * @param {{ body?: object, key?: string }} [options]
  */
 export async function writeIf(method, path, condition, { body = {}, key } = {}) {
@@ -28,5 +28,7 @@ export async function writeIf(method, path, condition, { body = {}, key } = {}) 
 
 /** The first wording is that of a group in an upgrade, and the second that of an older process. */
 function refusesConditions(/** @type {ApiError} */ { message }) {
-  return /(upgraded: omit |has no argument ")(expected_version|if_absent)\b/.test(message);
+  return /(upgraded: omit |has no argument ")(expected_(version|refunds)|if_absent)\b/.test(
+    message,
+  );
 }
