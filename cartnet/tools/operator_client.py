@@ -23,8 +23,10 @@ from cartnet.tools.line_client import LineTransport
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence, Sized
-    from contextlib import AbstractAsyncContextManager
+    from contextlib import nullcontext
     from pathlib import Path
+
+    from twisted.internet.defer import DeferredLock
 
     from cartnet.config.configuration import Configuration
     from cartnet.tools.http_client import HttpTransport
@@ -70,7 +72,7 @@ class Transport(Protocol):
     is_logged_in: bool
 
     @property
-    def login_lock(self) -> AbstractAsyncContextManager[object]:
+    def login_lock(self) -> DeferredLock | nullcontext[None]:
         """Makes concurrent calls wait while one of them logs in."""
 
     @property
