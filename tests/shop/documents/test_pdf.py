@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import io
 import re
+import struct
 from functools import cache
 
 import pytest
+from fontTools.pens.recordingPen import DecomposingRecordingPen
+from fontTools.ttLib import TTFont
 from msgspec.structs import replace
 from pymupdf_fonts import myfont
 from pypdf import PdfReader
 
 from cartnet.base.translations import install_translations
+from cartnet.shop.documents.pdf import fonts
 from cartnet.shop.documents.pdf.archive import make_pdf
 from cartnet.shop.documents.pdf.e_invoice import e_invoice
 from cartnet.shop.documents.pdf.fonts import REPLACEMENT
@@ -26,6 +30,9 @@ MARGIN_POINTS = 56
 
 # Noto Sans and FiraGO lack this character, and Noto Sans Symbols 2 has it.
 KNIGHT = "\N{BLACK CHESS KNIGHT}"
+
+# Noto Sans has these letters, and builds some of them from other glyphs.
+GREEK_AND_CYRILLIC = selling("Καφές ΐ", "Чайник Ёж", "Łódź Việt ½ \N{MINUS SIGN}1")
 
 
 @cache
@@ -51,6 +58,22 @@ def runs_of(page):
     return runs
 
 
+def drawing_of(content):
+    """Return each page's instructions, and the outlines that its fonts' codes mean."""
+    pages, outlines = read(content).pages, {}
+    for page in pages:
+        for name, font in page["/Resources"]["/Font"].items():
+            (font,) = font["/DescendantFonts"]
+            file = TTFont(io.BytesIO(font["/FontDescriptor"]["/FontFile2"].get_data()))
+            glyphs, ids = file.getGlyphSet(), font["/CIDToGIDMap"].get_data()
+            for code, (glyph,) in enumerate(struct.iter_unpack(">H", ids[:1024])):
+                pen = DecomposingRecordingPen(glyphs)
+                glyphs[file.getGlyphName(glyph)].draw(pen)
+                outlines[name, code] = pen.value
+            outlines[name] = font["/W"]
+    return [page.get_contents().get_data() for page in pages], outlines
+
+
 @pytest.fixture
 def symbols(tmp_path):
     (tmp_path / "symbols.ttf").write_bytes(myfont("symbol2"))
@@ -61,6 +84,7 @@ def symbols(tmp_path):
 def test_verapdf_accepts_every_sample(tmp_path, symbols):
     files = {name: pdf_of(name) for name in SAMPLES}
     files["own_font"] = make_pdf(selling(KNIGHT), [symbols]).content
+    files["greek"] = make_pdf(GREEK_AND_CYRILLIC).content
     files["logo"] = make_pdf(SAMPLES["invoice"], logo=logo_of(300, 100)).content
     files["damaged"] = pdf_of("invoice").replace(b"/AFRelationship", b"/XFRelationship")
     for name, content in files.items():
@@ -69,7 +93,7 @@ def test_verapdf_accepts_every_sample(tmp_path, symbols):
     problems = pdfa_problems(sorted(tmp_path.glob("*.pdf")))
 
     assert problems.pop("damaged")
-    assert problems == {name: [] for name in (*SAMPLES, "own_font", "logo")}
+    assert problems == {name: [] for name in (*SAMPLES, "own_font", "greek", "logo")}
 
 
 @pytest.mark.parametrize("size", [(64, 64), (2000, 20), (20, 2000)])
@@ -149,6 +173,24 @@ def test_the_packaged_fonts_cover_many_scripts():
     assert not rendered.lacks_glyphs
     assert rendered.content == pdf_of("non_latin")
     assert "Ольга Петренко" in text_of(rendered.content)
+
+
+@pytest.mark.parametrize(
+    "document",
+    [
+        INVOICE,
+        GREEK_AND_CYRILLIC,
+        SAMPLES["non_latin"],
+        SAMPLES["japanese"],
+        # The footer has characters that the document's texts lack.
+        selling(*["A\n" * 30] * 9),
+    ],
+    ids=["latin", "greek_and_cyrillic", "shaped", "replaced", "page_numbers"],
+)
+def test_reduced_fonts_draw_the_same_as_whole_ones(document, monkeypatch):
+    reduced = make_pdf(document).content
+    monkeypatch.setattr(fonts, "_subset", lambda font, _: font)
+    assert drawing_of(reduced) == drawing_of(make_pdf(document).content)
 
 
 def test_a_missing_character_is_visible_until_a_font_has_it(symbols):

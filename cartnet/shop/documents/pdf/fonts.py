@@ -2,7 +2,8 @@
 
 Noto Sans covers Latin, Greek and Cyrillic. The owner's fonts come next, and then
 FiraGO, which adds Arabic, Hebrew, Thai, Devanagari and Georgian. Loading a font is
-slow, so each is loaded only if a character needs it.
+slow, so each is loaded only if a character needs it, and is first reduced to the
+document's characters if possible.
 """
 
 from __future__ import annotations
@@ -11,8 +12,9 @@ import unicodedata
 from functools import cache
 from io import BytesIO
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
+import uharfbuzz  # type: ignore[import-untyped]
 from fontTools.ttLib import TTFont
 from pymupdf_fonts import myfont
 
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from fpdf import FPDF
+    from fpdf.fonts import TTFFont
 
 FAMILY: Final = "noto"
 REPLACEMENT: Final = "\N{REPLACEMENT CHARACTER}"
@@ -37,7 +40,27 @@ _STAND_INS: Final = {"\t": " ", "\N{MINUS SIGN}": "-"}
 Without them, the minus sign of a discount would cause another font to be loaded.
 """
 
+_ADDED_CHARACTERS: Final = f"\0 0123456789/\N{MIDDLE DOT}{REPLACEMENT}"
+"""Characters that a document needs even if its texts lack them: the two that fpdf2
+always embeds, those of page numbers, and substitutes.
+"""
+
+_SHAPING_TABLES: Final = (b"GDEF", b"GPOS", b"GSUB")
+
 _packaged_font = cache(myfont)
+
+
+def _subset(font: bytes, characters: Iterable[str]) -> bytes:
+    """Return a font that has only some characters, and no rules for shaping.
+
+    fpdf2 would otherwise read all glyphs and rules in Python, for each document.
+    """
+    kept = uharfbuzz.SubsetInput()
+    kept.unicode_set.update({ord(each) for each in characters})
+    kept.drop_table_tag_set.update({int.from_bytes(tag) for tag in _SHAPING_TABLES})
+    kept.flags = uharfbuzz.SubsetFlags.NOTDEF_OUTLINE
+    subset: bytes = uharfbuzz.subset(uharfbuzz.Face(font), kept).blob.data
+    return subset
 
 
 @cache
@@ -87,6 +110,7 @@ class FontSet:
                 self._fallbacks.append(font)
                 missing -= _characters_of(font)
         self._substitutes = {ord(each): _substitute(each) for each in missing}
+        self._characters = characters.union(_ADDED_CHARACTERS)
         has_marks = any(unicodedata.category(each)[0] == "M" for each in characters)
         self._needs_shaping = has_marks or bool(self._fallbacks)
 
@@ -109,6 +133,9 @@ class FontSet:
         def add(family: str, style: str, font: str | Path) -> None:
             if isinstance(font, str):
                 content, font = _packaged_font(font), folder / f"{font}.ttf"
+                # Shaping can ask for other characters, such as the parts of a letter.
+                if not self._needs_shaping:
+                    content = _subset(content, self._characters)
                 font.write_bytes(content)
             pdf.add_font(family, style, font)
 
@@ -117,5 +144,8 @@ class FontSet:
         families = [f"fallback{at}" for at in range(len(self._fallbacks))]
         for family, font in zip(families, self._fallbacks, strict=True):
             add(family, "", font)
+        for loaded in pdf.fonts.values():
+            # Otherwise, fontTools decodes each glyph to measure it again.
+            cast("TTFFont", loaded).ttfont.recalcBBoxes = False
         pdf.set_fallback_fonts(families, exact_match=False)
         pdf.set_text_shaping(self._needs_shaping)
