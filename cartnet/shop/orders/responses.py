@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from itertools import repeat
-from typing import TYPE_CHECKING, Any
+from itertools import batched, repeat
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -43,15 +43,22 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.tables import OrderLineRow
     from cartnet.shop.pricing.results import Breakdown, Charge
 
+_PREFETCHED_ORDERS_MAX: Final = 1_024
+
 _decode_seller = msgspec.json.Decoder(Seller).decode
 decode_entry = msgspec.json.Decoder(StaffEntry).decode
 
 
 def prefetch(tables: Tables, orders: Sequence[OrderRow]) -> None:
-    """Cache the rows that most responses need, to save round trips to PostgreSQL."""
-    if tables.is_long_lived or not orders:
-        return
-    indexes = padded([order.log_index for order in orders])
+    """Cache the rows that most responses need, with one query for each table.
+
+    Only a read may call this, because not every command updates the cached lists.
+    """
+    for batch in batched(orders, _PREFETCHED_ORDERS_MAX, strict=False):
+        _prefetch(tables, padded([order.log_index for order in batch]))
+
+
+def _prefetch(tables: Tables, indexes: Sequence[int]) -> None:
     for kind in (HoldRow, PaymentRow, PaymentSessionRow):
         tables.load(kind, indexes)
     among = f"IN ({', '.join('?' * len(indexes))})"

@@ -118,6 +118,8 @@ class TotalsFile(NamedTuple):
             page = await shop.send(FIND_ORDERS(**search, before=page.next))
         rows = sorted(totals.items(), key=lambda row: row[1].refunded - row[1].sales)
         for start in range(0, len(rows), ORDERS_PER_EXPORT_PAGE):
+            if start:
+                await shop.pause(0)  # Let the reactor serve other requests.
             yield csv.encode(
                 total.to_cells(currency, csv.decimal, zone)
                 for (currency, _), total in rows[start : start + ORDERS_PER_EXPORT_PAGE]

@@ -9,7 +9,9 @@ import msgspec
 import pytest
 from twisted.internet.defer import Deferred
 
-from cartnet.web.files import order_export
+from cartnet.shop.orders import responses
+from cartnet.shop.orders.search import finder
+from cartnet.web.files import order_export, order_totals
 from cartnet.web.files.csv_format import CsvFormat
 from cartnet.web.files.order_totals import TOTALS_FILES
 from cartnet.web.files.shop_client import ShopClient
@@ -37,6 +39,7 @@ class TotalsShop(Bookshop):
 
     def export(self, name, *columns, **query):
         shop, chunks = self, []
+        self.chunks_at_pauses = []
 
         class Client:
             async def send(self, call, first=False):
@@ -44,12 +47,16 @@ class TotalsShop(Bookshop):
                 response = shop.ask(call.name, shop.operator, **args)
                 return call.decode_response(msgspec.json.encode(response))
 
+            async def pause(self, seconds):
+                shop.chunks_at_pauses.append(len(chunks))
+
             send_once = send
             require_right = ShopClient.require_right
 
         async def read():
             file = TOTALS_FILES[name].generate(Client(), query, CsvFormat(",", "."))
-            chunks.extend([chunk async for chunk in file])
+            async for chunk in file:
+                chunks.append(chunk)
 
         assert Deferred.fromCoroutine(read()).result is None
         rows = csv.DictReader(io.StringIO(b"".join(chunks).decode("utf-8-sig")))
@@ -113,6 +120,27 @@ def test_gift_and_sale_without_a_name_do_not_rename_the_buyer(shop):
     shop.run(2)
     enter(shop, CASH_SALE, contact={"email": "ada@example.com"})
     assert shop.export("buyers", "Name", "Country") == [["Ada Lovelace", "DE"]]
+
+
+def test_other_requests_are_served_between_pages_of_rows(shop, monkeypatch):
+    monkeypatch.setattr(order_totals, "ORDERS_PER_EXPORT_PAGE", 1)
+    for name in ("bob", "cy"):
+        shop.place(f"{name}@example.com")
+    assert len(shop.export("buyers", "Email")) == 3
+    assert shop.chunks_at_pauses == [2, 3]
+
+
+def test_prefetched_orders_equal_those_that_are_read_singly(shop, monkeypatch):
+    monkeypatch.setattr(responses, "_PREFETCHED_ORDERS_MAX", 2)
+    for _ in range(3):
+        order = shop.buy()
+        shop.pay(order)
+        shop.refund(order, lines=[{"item": "mug", "quantity": 1}])
+    shop.run(2)
+    found = shop.staff("find_orders")["orders"]
+    assert sum(len(each.get("documents", ())) for each in found) >= 6
+    monkeypatch.setattr(finder, "prefetch", lambda *_: None)
+    assert shop.staff("find_orders")["orders"] == found
 
 
 def test_currencies_are_not_added_together(shop):
