@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
+from dataclasses import replace
 from functools import cache
 from html import unescape
 from urllib.parse import quote, urldefrag, urljoin
@@ -15,9 +16,11 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.resources import resource
 from cartnet.web.manual.contents import FOLDERS, load_pages
+from cartnet.web.manual.handlers import ManualHandler
 from cartnet.web.manual.markdown import MANUAL_PATH, render, url_of
 from cartnet.web.manual.spelling import Speller
 from cartnet.web.manual.vocabulary import SearchWords, Vocabulary
+from cartnet.web.site import app
 from tests.repository import TOP
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
@@ -267,6 +270,42 @@ def test_search_takes_any_text_as_text(get, pieces):
     response = get(f"{MANUAL_PATH}search?q={text}&folder={text}")
     assert response.status == 200
     assert b"<zz>" not in response.body
+
+
+@pytest.mark.full
+def test_first_page_starts_the_index_and_requests_go_between_its_steps(
+    get, tmp_path, monkeypatch, request
+):
+    jobs = []
+
+    def in_thread(function):
+        done = Deferred()
+        jobs.append(lambda: done.callback(function()))
+        return done
+
+    def handler(environment, static):
+        return ManualHandler(replace(environment, in_thread=in_thread), static)
+
+    def ask(url):
+        wire = console.connect()
+        wire.send("GET", url, Connection="close")
+        for _ in range(2):  # A step of the index, and then the request.
+            if wire.is_open:
+                jobs.pop()()
+        return wire.read_response().body
+
+    url = f"{MANUAL_PATH}search?q=upgrade+steps&folder=releases"
+    expected = re.findall(b"<h2>.*", get(url).body)
+    monkeypatch.setattr(app, "ManualHandler", handler)
+    console = ConsoleHarness(asset_folder(tmp_path / "assets"))
+    request.addfinalizer(console.stop)
+    assert not jobs
+    for page in ("", "owner/refunds"):
+        assert b"<h1" in ask(MANUAL_PATH + page)
+        assert len(jobs) == 1
+    assert re.findall(b"<h2>.*", ask(url)) == expected != []
+    jobs.pop()()
+    assert not jobs
 
 
 def test_long_search_is_refused(get):

@@ -10,7 +10,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final
 from urllib.parse import parse_qsl
 
-from twisted.internet.defer import DeferredLock
+from twisted.internet.defer import Deferred, DeferredLock
 
 from cartnet.base.errors import ApiError
 from cartnet.web.http.file_cache import respond_with_file
@@ -36,6 +36,7 @@ class ManualHandler:
         self._in_thread = environment.in_thread
         self._static = static
         self._lock = DeferredLock()
+        self._indexing: Deferred[None] | None = None
 
     @cached_property
     def _site(self) -> ManualSite:
@@ -52,6 +53,17 @@ class ManualHandler:
         query = dict(parse_qsl(request.uri.partition(b"?")[2].decode(errors="replace")))
         async with self._lock:
             status, file = await self._in_thread(lambda: self._site.build(url, query))
+        if self._indexing is None:
+            self._indexing = Deferred.fromCoroutine(self._index_pages())
+            self._indexing.addErrback(lambda _: None)  # A search meets the same error.
         if status == 200:
             return respond_with_file(request, file)
         return respond(request, file.body, status, file.headers)
+
+    async def _index_pages(self) -> None:
+        """Build the search's index while the first reader reads or types.
+
+        That takes a second, so requests are served between its steps.
+        """
+        while await self._lock.run(self._in_thread, self._site.index_next_page):
+            pass

@@ -67,23 +67,24 @@ class _Entry(NamedTuple):
 
 
 class ManualIndex:
-    """The index of all sections. Any thread may use it, but only one at a time."""
+    """An index of sections. Any thread may use it, but only one at a time."""
 
-    def __init__(self, pages: Iterable[ManualPage], words: SearchWords) -> None:
+    def __init__(self, words: SearchWords) -> None:
         self._terms = Vocabulary(words).terms
         self._entries: list[_Entry] = []
         self._counts: dict[str, dict[int, int]] = defaultdict(dict)
         """For each term, the numbers of its entries, and its count in their texts."""
         self._speller = Speller()
         self._speller.learn(words.synonyms)
-        for page in pages:
-            by_anchor = words.pages.get(page.url.removeprefix(MANUAL_PATH), {})
-            for section in page.rendered.sections:
-                search_words = by_anchor.get(section.anchor, "")
-                if section.texts or search_words:
-                    self._add(page, section, search_words)
-        lengths = [len(entry.text) for entry in self._entries]
-        self._average_length = sum(lengths) / len(lengths)
+        self._search_words = words.pages
+        self._total_length = 0
+
+    def add_page(self, page: ManualPage) -> None:
+        by_anchor = self._search_words.get(page.url.removeprefix(MANUAL_PATH), {})
+        for section in page.rendered.sections:
+            search_words = by_anchor.get(section.anchor, "")
+            if section.texts or search_words:
+                self._add(page, section, search_words)
 
     def _add(self, page: ManualPage, section: Section, search_words: str) -> None:
         text = self._terms(" ".join(section.texts))
@@ -95,6 +96,7 @@ class ManualIndex:
             self._counts[term][len(self._entries)] = counts[term]
         title = frozenset(self._terms(page.title))
         self._entries.append(_Entry(page, section, title, _spaced(text), labels))
+        self._total_length += len(self._entries[-1].text)
 
     def search(self, text: str, folder: str) -> list[Hit]:
         """Return the sections that best match some words, preferring one folder's."""
@@ -135,8 +137,9 @@ class ManualIndex:
         entry = self._entries[number]
         whole_labels = [label for label in entry.labels if label <= rarities.keys()]
         paired = {t for pair in pairs if _spaced(pair) in entry.text for t in pair}
+        average_length = self._total_length / len(self._entries)
         # These are BM25's usual constants: repeats count less, and so do long texts.
-        damping = 1.2 * (0.25 + 0.75 * len(entry.text) / self._average_length)
+        damping = 1.2 * (0.25 + 0.75 * len(entry.text) / average_length)
         score = 0.0
         for term, rarity in rarities.items():
             count = self._counts[term].get(number, 0)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
@@ -30,6 +31,7 @@ class ManualSite:
     def __init__(self, static: str) -> None:
         docs = resource("docs")
         self._pages = {page.url: page for page in load_pages(docs.parent)}
+        self._unindexed = deque(self._pages.values())
         self._pictures = {
             url_of(f"docs/images/{file.name}"): file for file in docs.glob("images/*")
         }
@@ -63,6 +65,14 @@ class ManualSite:
         problem = "The manual has no page at this address. Try the search."
         return 404, self._render("Page not found", "", problem=problem)
 
+    def index_next_page(self) -> bool:
+        """Add one more page to the search's index. Return False if none was left."""
+        if not self._unindexed:
+            return False
+        self._index.add_page(self._unindexed[0])
+        self._unindexed.popleft()
+        return True
+
     def _find_page(self, url: str) -> ManualPage | None:
         """Find a page by its address, or by the path with which messages name it."""
         url = url_of(f"{url}/".removeprefix(MANUAL_PATH).strip("/"))
@@ -70,7 +80,7 @@ class ManualSite:
 
     @cached_property
     def _index(self) -> ManualIndex:
-        return ManualIndex(self._pages.values(), SearchWords.load(resource("docs")))
+        return ManualIndex(SearchWords.load(resource("docs")))
 
     def _search(self, text: str, folder: str) -> tuple[int, StaticFile]:
         if folder not in FOLDERS:
@@ -78,6 +88,8 @@ class ManualSite:
         if len(text) > _SEARCH_CHARACTERS_MAX:
             problem = f"A search can have at most {_SEARCH_CHARACTERS_MAX} characters."
             return 400, self._render("Search", folder, problem=problem)
+        while self.index_next_page():
+            pass
         hits = self._index.search(text, folder)
         return 200, self._render("Search", folder, text=text, hits=hits)
 
