@@ -7,9 +7,10 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
+from cartnet.base import versions
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Trusted
+from cartnet.shop.api.annotations import Omittable, Trusted
 from cartnet.shop.api.call import BoundCall, Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
 from cartnet.shop.search import cursors
@@ -82,6 +83,7 @@ CategoriesLimit = Annotated[
 IdsPart = Annotated[
     int, Meta(ge=0, le=1_000_000, description="an integer from 0 to 1000000")
 ]
+_MayLag = Annotated[Flag, Omittable(versions.V15)]
 
 
 class FindItemsArgs(Arguments, frozen=True):
@@ -129,6 +131,9 @@ class FindItemsArgs(Arguments, frozen=True):
         however rare they are.
     :ivar aliases: The setting ``option_aliases``, which a balancer fills in.
     :ivar with_variant_options: Adds ``variant_options`` to each product with variants.
+    :ivar may_lag: Answers at once while the search index takes in a large change, such
+        as an import or a sale. Otherwise the call waits up to half a second for that.
+        With ``group``, it still waits if the index has other variants than the product.
     """
 
     text: SearchText | None = None
@@ -154,6 +159,7 @@ class FindItemsArgs(Arguments, frozen=True):
     option_names: FilterNames = ()
     aliases: Trusted[tuple[OptionAlias, ...]] = ()
     with_variant_options: Flag = False
+    may_lag: _MayLag = False
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):
@@ -178,6 +184,7 @@ class ListCategoriesArgs(Arguments, frozen=True):
     :ivar all: Includes hidden items. It needs the right ``catalogue``.
     :ivar pictures: Gives each of the first twelve categories a ``picture``: the first
         one among its first eight products in the order ``featured``.
+    :ivar may_lag: Answers at once while the search index takes in a large change.
     """
 
     parent: Category | None = None
@@ -186,6 +193,7 @@ class ListCategoriesArgs(Arguments, frozen=True):
     all: Flag = False
     with_revision: Trusted[Flag] = False
     pictures: Flag = False
+    may_lag: _MayLag = False
 
 
 class SuggestAliasesArgs(Arguments, frozen=True):

@@ -16,7 +16,7 @@ from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.base.timeouts import IterativeSemaphore
 from cartnet.shop.api.dispatcher import Listener
 from cartnet.shop.api.errors import read_timed_out
-from cartnet.shop.catalogue import sale_prices, view
+from cartnet.shop.catalogue import sale_prices, succession, view
 from cartnet.shop.catalogue.page_revision import AtRevision
 from cartnet.shop.catalogue.renaming.renames import former_path
 from cartnet.shop.catalogue.rules import to_response
@@ -89,7 +89,7 @@ class SearchHandlers(Listener):
         self.indexer.stop()
 
     async def _query(
-        self, context: RequestContext, job: Callable[[Sql], T]
+        self, context: RequestContext, job: Callable[[Sql], T], *, may_lag: bool = False
     ) -> tuple[T, bool]:
         """Return the result of the query ``job``, and whether the index was current."""
 
@@ -97,7 +97,9 @@ class SearchHandlers(Listener):
             # Staff expect to see what they have just saved, so they wait for the index
             # even during a long pass over the catalogue. Customers do not.
             is_staff = getattr(context.args, "all", False)
-            is_current = await self.indexer.catch_up(even_in_pass=is_staff)
+            is_current = await self.indexer.catch_up(
+                even_in_pass=is_staff, may_lag=may_lag
+            )
             if len(self._slots.waiting) >= SEARCHES_WAITING_MAX:
                 raise ApiError("overloaded", "too many searches are waiting: try again")
             async with self._slots:
@@ -141,20 +143,31 @@ class SearchHandlers(Listener):
         The corrected query is None unless a ``forgiving`` search changed the text.
         """
         job, plain_job = partial(search, args=args), partial(search_plainly, args=args)
+        query = partial(self._query, context, may_lag=args.may_lag)
         try:
-            (hits, rewrite), is_current = await self._query(context, job)
+            (hits, rewrite), is_current = await query(job)
         except ApiError as error:
             has_cheaper_plan = args.forgiving or args.order == "relevance"
             if error.code != "too_large" or not has_cheaper_plan:
                 raise
-            return (await self._query(context, plain_job))[0], False, None
+            return (await query(plain_job))[0], False, None
         if rewrite is None:
             return hits, is_current, None
         # The index may lag, and must not give away the words of an item just hidden.
         item_text = await self._read(context, partial(_public_text, rewrite.item))
         if searched_for := rewrite.spell(args.text or "", item_text):
             return hits, is_current, searched_for
-        return *await self._query(context, plain_job), None
+        return *await query(plain_job), None
+
+    async def _are_all_variants(
+        self, context: RequestContext, group: str, page: Hits
+    ) -> bool:
+        """Return whether a page has exactly the variants that a product offers."""
+        if page.total != len(page.hits):
+            return False
+        rows = await self._read(context, partial(succession.list_variants, name=group))
+        offered = {row.item for row in rows if not row.hidden}
+        return offered == {hit.item for hit in page.hits}
 
     async def _find_options(
         self, context: RequestContext, args: calls.FindItemsArgs
@@ -193,6 +206,14 @@ class SearchHandlers(Listener):
         if args.with_revision or (args.all and args.group):
             revision = await self._read(context, view.revision)
         page, is_current, searched_for = await self._search(context, args)
+        if (
+            args.may_lag
+            and args.group
+            and not is_current
+            and not await self._are_all_variants(context, args.group, page)
+        ):
+            args = replace(args, may_lag=False)
+            page, is_current, searched_for = await self._search(context, args)
         if args.category and not page.total and not is_current:
             # The index may still have a renamed category under its previous name.
             path = category_path(args.category)
@@ -248,7 +269,7 @@ class SearchHandlers(Listener):
         args = context.args
         revision = await self._read(context, view.revision) if args.with_revision else 0
         job = partial(listings.categories, args=args)
-        page, is_current = await self._query(context, job)
+        page, is_current = await self._query(context, job, may_lag=args.may_lag)
         if args.pictures:
             page = await self._with_pictures(context, page)
         if not args.with_revision:

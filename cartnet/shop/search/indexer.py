@@ -75,6 +75,9 @@ INDEX_REWRITES_MAX: Final = 4_000
 whole catalogue. If more differ, a new index is built in bulk.
 """
 
+INDEX_QUICK_CHANGES_MAX: Final = 200
+"""The most changed items for which a search with ``may_lag`` waits for the index."""
+
 _BUSY_PAUSE_SECONDS: Final = 0.25
 _REST_SECONDS_MAX: Final = 0.05
 
@@ -145,17 +148,21 @@ class Indexer:
 
     # --- Queries ---------------------------------------------------------------------
 
-    async def catch_up(self, *, even_in_pass: bool) -> bool:
+    async def catch_up(self, *, even_in_pass: bool, may_lag: bool = False) -> bool:
         """Wait briefly for the index to reach the catalogue's current revision.
 
         :param even_in_pass: Whether to wait even while a large catalogue is being
             compared with the index, which makes updates slow.
+        :param may_lag: Whether to wait only if few items have changed.
         :return: whether the index now has every change up to that revision.
         """
         if self._is_in_long_pass and not even_in_pass:
             return False
         revision = await self._store.read(view.revision, stale=True)
         if not self._has_reached(revision):
+            if may_lag and await self._is_far_behind():
+                self.on_applied()
+                return False
             await self._wait_for(revision)
         return self._has_reached(revision) and not self._is_in_long_pass
 
@@ -182,6 +189,13 @@ class Indexer:
             raise _not_ready() from None
         finally:
             self._queries -= 1
+
+    async def _is_far_behind(self) -> bool:
+        """Return whether the index can answer, but needs a long time to catch up."""
+        state = self._state
+        if state is None or not state.is_ready:
+            return False
+        return await self._store.read(partial(_has_many_changes, state), stale=True)
 
     def _has_reached(self, revision: int) -> bool:
         state = self._state
@@ -393,6 +407,15 @@ class Indexer:
 
 def _count_items(tables: Tables) -> int:
     return size.current(tables).items
+
+
+def _has_many_changes(state: State, tables: Tables) -> bool:
+    """Return whether many items may differ from an index that has a given state."""
+    if _count_items(tables) <= INDEX_QUICK_CHANGES_MAX:
+        return False
+    if state.pass_after is not None:
+        return True
+    return view.changed_since(tables, state.revision, INDEX_QUICK_CHANGES_MAX) is None
 
 
 def _read_step(

@@ -50,7 +50,7 @@ class SearchRoutes:
     ) -> msgspec.Raw:
         if context.args.all:
             await self._require_right(context)
-        return await self._forward(context)
+        return await self._forward(context, msgspec.to_builtins(context.args))
 
     async def _get_stock_summary(
         self, context: RequestContext[calls.GetStockSummaryArgs]

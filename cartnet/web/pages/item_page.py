@@ -150,7 +150,9 @@ async def _read_variants(
     variants: dict[str, DisplayItem] = {}
     is_paged = after is not None
     while item.group:
-        search = FIND_ITEMS(group=item.group, after=after, limit=RESULTS_PER_PAGE_MAX)
+        search = FIND_ITEMS(
+            group=item.group, after=after, limit=RESULTS_PER_PAGE_MAX, may_lag=True
+        )
         found = await catalogue.read_optional(search.decoded_as(DisplayItems))
         if found is None:
             break

@@ -62,7 +62,7 @@ async def read_menu(shop: Settings, catalogue: CatalogueReader) -> list[MenuEntr
     paths = [parse_category_url(link.path)[0] for link in links]
     parents = dict.fromkeys(_parent_of(path) for path in paths if path)
     listed = {
-        parent: await catalogue.read_extra(LIST_CATEGORIES(parent=parent))
+        parent: await catalogue.read_extra(LIST_CATEGORIES(parent=parent, may_lag=True))
         for parent in parents
     }
     entries = []
@@ -106,7 +106,7 @@ def _parent_of(path: str) -> str:
 async def _with_subcategories(
     link: MenuLink, path: str, catalogue: CatalogueReader
 ) -> MenuEntry:
-    call = LIST_CATEGORIES(parent=path, limit=_SUBCATEGORIES_SHOWN)
+    call = LIST_CATEGORIES(parent=path, limit=_SUBCATEGORIES_SHOWN, may_lag=True)
     found = await catalogue.read_extra(call)
     if found is None:
         return MenuEntry(link)

@@ -35,6 +35,7 @@ async def related_products(
         in_stock=True,
         with_variant_options=bool(shop.swatches),
         limit=_CANDIDATES_MAX,
+        may_lag=True,
     )
     found = await catalogue.read_extra(search.decoded_as(DisplayItems))
     if found is None:
