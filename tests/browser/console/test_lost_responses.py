@@ -200,7 +200,7 @@ def test_sale_and_codes(browsers: Browsers, shop: ShopHelper) -> None:
 
 def test_redirects(browsers: Browsers, shop: ShopHelper) -> None:
     page = open_page(browsers, shop, "redirects")
-    lose_response(page, "/redirects.csv")
+    lose_response(page, r"/redirects.csv\?check=f")
     for text in ("may have been saved", "3 unchanged"):
         choose_files(page, {"old.csv": b"/a,/\n/b,/\n/c,/\n"})
         expect(page.locator("#view")).to_contain_text(text)

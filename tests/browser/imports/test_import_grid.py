@@ -82,7 +82,7 @@ def test_text_file_without_a_header_by_keyboard(browsers, shop):
     page = open_page(browsers, shop, "import")
     products = page.get_by_role("table", name="Products in the file")
 
-    choose_file(page, "list.csv", "Ořech;5,39;h-1\nKnot;6,49;h-2\n".encode("cp1250"))
+    choose_file(page, "list.csv", "Svíčka;5,39;h-1\nKnot;6,49;h-2\n".encode("cp1250"))
     expect(page.get_by_label("Header row", exact=True)).to_have_value("0")
     # On the way to Price and SKU, the selection passes through the fields before them.
     for column, presses in (("A", 1), ("B", 2), ("C", 3)):
@@ -91,10 +91,10 @@ def test_text_file_without_a_header_by_keyboard(browsers, shop):
     expect(products).to_contain_text("h-1")
     expect(field(page, "C")).to_be_focused()
     page.get_by_role("button", name="Read it as Windows-1250").click()
-    expect(products).to_contain_text("Ořech")
+    expect(products).to_contain_text("Svíčka")
 
     page.get_by_label("Header row", exact=True).select_option("1")
-    expect(products).not_to_contain_text("Ořech")
+    expect(products).not_to_contain_text("Svíčka")
     expect(products).to_contain_text("6.49")
 
 

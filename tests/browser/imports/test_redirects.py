@@ -29,6 +29,13 @@ def test_owner_manages_redirects(browsers, shop):
     expect(page.get_by_text("because it has no redirects")).to_be_visible()
 
     upload(page, FILE)
+    expect(page.get_by_text("Nothing has changed yet.")).to_be_visible()
+    page.get_by_label("Encoding").select_option("Windows-1251")
+    expect(page.get_by_text("which gives “/ьber-uns”")).to_be_visible()
+    expect(page.get_by_text("No redirects yet.")).to_be_visible()
+    page.get_by_label("Encoding").select_option("Windows-1252")
+    expect(page.get_by_text("which gives “/über-uns”")).to_be_visible()
+    page.get_by_role("button", name="Save the redirects").click()
 
     expect(page.get_by_text("old.csv: 2 redirects added, 1 left out.")).to_be_visible()
     expect(page.get_by_role("table", name="Left out")).to_contain_text("another site")

@@ -2,8 +2,8 @@
 
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { parseInteger } from "../../lib/input.js";
+import { encodingLabel } from "../widgets/encodings.js";
 import { correctionItem, openCorrectionDialog } from "./import_corrections.js";
-import { encodingLabel } from "./import_encodings.js";
 import { columnLetters, VARIANT_PRICE } from "./import_layout.js";
 import { shorten } from "./import_report.js";
 

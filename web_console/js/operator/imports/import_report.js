@@ -5,9 +5,9 @@ import { h } from "../../lib/dom.js";
 import { decimals, formatDateTime, formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { parseAmount } from "../../lib/input.js";
 import { variantName } from "../items/item_values.js";
+import { encodingLabel } from "../widgets/encodings.js";
 import { icon } from "../widgets/icons.js";
 import { capitalise } from "../widgets/words.js";
-import { encodingLabel } from "./import_encodings.js";
 import { UNIT_OPTIONS } from "./import_memory.js";
 
 const OPEN_ROWS_MAX = 20;

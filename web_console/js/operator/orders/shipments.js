@@ -11,7 +11,6 @@ import { warningNotice } from "../widgets/error_notice.js";
 import { fieldRow, SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
 import { backLink, table } from "../widgets/sections.js";
-import { upload } from "../widgets/upload.js";
 import { UploadPreview } from "../widgets/upload_preview.js";
 import { findNewestOrders } from "./order_api.js";
 import { csvFormatFields } from "./order_export.js";
@@ -190,7 +189,7 @@ export class TrackingUpload {
   async #send(content, query) {
     const path = `/shipments.csv?${new URLSearchParams(query)}`;
     /** @type {Api.ShipmentReport & { question?: string }} */
-    const report = await upload(path, content).catch((error) => {
+    const report = await this.file.encoding.upload(path, content).catch((error) => {
       if (!(error instanceof ApiError && error.details.columns)) throw error;
       return { ...error.details, question: error.message };
     });
@@ -207,7 +206,7 @@ export class TrackingUpload {
       field.input.onchange = () =>
         this.file.run(field.input, async () => {
           await this.#send(content, { ...query, [name]: field.value ?? "" });
-          this.element.querySelectorAll("select")[fields.indexOf(field)].focus();
+          this.element.querySelector(`select[name=${name}]`)?.focus();
         });
       return field;
     });

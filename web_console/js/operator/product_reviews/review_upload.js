@@ -5,7 +5,6 @@ import { REVIEW_FILE_BYTES_MAX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
 import { formatInteger, plural } from "../../lib/format.js";
 import { table } from "../widgets/sections.js";
-import { upload } from "../widgets/upload.js";
 import { UploadPreview } from "../widgets/upload_preview.js";
 import { removeUploadsButton } from "./review_removal.js";
 
@@ -26,7 +25,7 @@ export function reviewUpload(app, onChanged) {
   /** @param {Blob} content */
   async function check(content) {
     /** @type {Api.ReviewUploadReport} */
-    const report = await upload("/product-reviews.csv?check=true", content);
+    const report = await file.encoding.upload("/product-reviews.csv?check=true", content);
     const count = plural(report.added, "review");
     file.show(
       h("p", {}, `Nothing has changed yet. ${count} can be published.`),
@@ -48,7 +47,7 @@ export function reviewUpload(app, onChanged) {
   /** @param {Blob} content */
   async function publish(content) {
     /** @type {Api.ReviewUploadReport} */
-    const report = await upload("/product-reviews.csv", content);
+    const report = await file.encoding.upload("/product-reviews.csv?check=false", content);
     file.show(h("p", {}, `${plural(report.added, "review")} published.`), describeRemarks(report));
     file.preview.focus();
     onChanged();

@@ -5,7 +5,6 @@ import { DISCOUNT_FILE_BYTES_MAX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
 import { formatInteger, plural } from "../../lib/format.js";
 import { backLink, table } from "../widgets/sections.js";
-import { upload } from "../widgets/upload.js";
 import { UploadPreview } from "../widgets/upload_preview.js";
 import { describePeriod, describeTerms } from "./discounts.js";
 
@@ -29,8 +28,9 @@ export class DiscountUpload {
 
   /** @type {(content: Blob, check: boolean, trust?: boolean) => Promise<void>} */
   async #send(content, check, trust = false) {
+    const path = `/discounts.csv?check=${check}&trust_minimums=${trust}`;
     /** @type {Api.DiscountReport} */
-    const report = await upload(`/discounts.csv?check=${check}&trust_minimums=${trust}`, content);
+    const report = await this.file.encoding.upload(path, content);
     const { discounts, skipped, notices } = report;
     const count = plural(discounts.length, "code");
     const create = () => this.#send(content, false, trust);

@@ -7,12 +7,13 @@ import { downloadFile } from "../../lib/download.js";
 import { formatInteger, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { DropZone } from "../widgets/drop_zone.js";
+import { EncodingChoice } from "../widgets/encodings.js";
 import { showErrorIn, showReadErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { formatBytes } from "../widgets/numbers.js";
-import { attempt, RequestSequence, Submission } from "../widgets/requests.js";
+import { attempt, beforeWrite, RequestSequence, Submission } from "../widgets/requests.js";
 import { searchField, table } from "../widgets/sections.js";
-import { FILE_TYPES, upload } from "../widgets/upload.js";
+import { FILE_TYPES } from "../widgets/upload.js";
 import { addressText, readable, redirectReport } from "./redirects_report.js";
 
 const SEARCH_DELAY_MS = 250;
@@ -26,6 +27,8 @@ export class Redirects {
   #loads = new RequestSequence();
   #timer = 0;
   #submission = new Submission();
+  #file = null;
+  #encoding = new EncodingChoice(this.#run.bind(this), () => this.#check());
 
   constructor() {
     this.actions = [
@@ -37,7 +40,7 @@ export class Redirects {
     this.zone = new DropZone({
       accept: FILE_TYPES,
       label: "Choose a file",
-      onFiles: ([file]) => this.#upload(file),
+      onFiles: ([file]) => this.#run(this.zone.button, () => this.#open(file)),
       children: [instructions()],
     });
     this.otherSites = h("input", { type: "checkbox" });
@@ -62,6 +65,7 @@ export class Redirects {
       h("label", { class: "check" }, this.otherSites, "Allow the file to redirect to other sites"),
       this.zone.element,
       this.problem,
+      this.#encoding.element,
       this.report,
       this.card,
       h("div", { class: "row-s" }, this.more, this.count),
@@ -118,24 +122,49 @@ export class Redirects {
     );
   }
 
-  async #upload(file) {
+  /** Run one step of an upload at a time, and show its error. */
+  async #run(control, action) {
     if (this.#submission.isBusy) return;
     this.problem.replaceChildren();
     this.report.hidden = true;
-    const send = async () => {
-      if (file.size > REDIRECT_FILE_BYTES_MAX) {
-        const limit = formatBytes(REDIRECT_FILE_BYTES_MAX);
-        throw new ApiError("too_large", `The file is larger than ${limit}. Split it into parts.`);
-      }
-      const query = this.otherSites.checked ? "?other_sites=true" : "";
-      // Drop the file's MIME type, because browsers report many different ones for spreadsheets.
-      const report = await upload(`/redirects.csv${query}`, new Blob([file]));
-      setChildren(this.report, redirectReport(file.name, report));
-      this.report.hidden = false;
-      this.report.focus();
-    };
-    await this.#submission.run(this.zone.button, send, showErrorIn(this.problem));
+    await this.#submission.run(control, action, showErrorIn(this.problem));
     await this.#load();
+  }
+
+  async #open(file) {
+    this.#encoding.reset();
+    if (file.size > REDIRECT_FILE_BYTES_MAX) {
+      const limit = formatBytes(REDIRECT_FILE_BYTES_MAX);
+      throw new ApiError("too_large", `The file is larger than ${limit}. Split it into parts.`);
+    }
+    this.#file = file;
+    return this.#check();
+  }
+
+  /** Store the file, but ask first if its encoding is a guess: wrong addresses would remain. */
+  async #check() {
+    const { encoding } = await beforeWrite(this.#send(true));
+    if (!encoding) return this.#store();
+    const save = button("Save the redirects", () => this.#run(save, () => this.#store()), {
+      class: "button primary",
+    });
+    this.#showReport(h("p", {}, "Nothing has changed yet."), h("div", {}, save));
+  }
+
+  async #store() {
+    this.#showReport(redirectReport(this.#file.name, await this.#send(false)));
+  }
+
+  #send(check) {
+    const path = `/redirects.csv?check=${check}&other_sites=${this.otherSites.checked}`;
+    // Drop the file's MIME type, because browsers report many different ones for spreadsheets.
+    return this.#encoding.upload(path, new Blob([this.#file]));
+  }
+
+  #showReport(...children) {
+    setChildren(this.report, ...children);
+    this.report.hidden = false;
+    this.report.focus();
   }
 
   #remove(source) {
@@ -180,6 +209,7 @@ export class Redirects {
     toast(message);
     this.problem.replaceChildren();
     this.report.hidden = true;
+    this.#encoding.reset();
     await this.#load();
     (this.card.hidden ? this.zone.button : this.search).focus();
   }

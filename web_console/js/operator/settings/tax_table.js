@@ -10,7 +10,6 @@ import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 import { backLink, table } from "../widgets/sections.js";
-import { upload } from "../widgets/upload.js";
 import { UploadPreview } from "../widgets/upload_preview.js";
 
 /**
@@ -104,8 +103,9 @@ export class TaxTable {
 
   /** @param {Blob} content */
   async #preview(content) {
+    const { encoding } = this.file;
     /** @type {Api.TaxTableReport} */
-    const { rows, notices, examples } = await upload("/tax-table?check=true", content);
+    const { rows, notices, examples } = await encoding.upload("/tax-table?check=true", content);
     await this.#loadCount();
     const replaces = ` This file will replace the ${plural(this.#rows, "rate")} that the shop has, in all states.`;
     const outlook = h("p", {}, "Nothing has changed yet.", this.#rows > 0 && replaces);
@@ -113,7 +113,7 @@ export class TaxTable {
       outlook.remove(); // Even an attempt that seems to fail can make it untrue.
       await this.#checkCount(this.#rows, "Load again to replace them with this file's.");
       /** @type {Api.TaxTableReport} */
-      const report = await upload("/tax-table", content);
+      const report = await encoding.upload("/tax-table?check=false", content);
       this.#changed(report.rows, "Rates loaded.");
     };
     this.file.show(

@@ -4,6 +4,7 @@
 import { ApiError } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { DropZone } from "./drop_zone.js";
+import { EncodingChoice } from "./encodings.js";
 import { errorNotice } from "./error_notice.js";
 import { formatBytes } from "./numbers.js";
 import { Submission } from "./requests.js";
@@ -12,23 +13,31 @@ import { FILE_TYPES } from "./upload.js";
 export class UploadPreview {
   #submission = new Submission();
   #fileName = "";
+  #content = new Blob();
 
   /**
    * @param {object} options
    * @param {string} options.title
    * @param {string} options.hint
    * @param {number} options.bytesMax
-   * @param {(content: Blob) => Promise<void>} options.check checks a file, and calls `show`
+   * @param {(content: Blob) => Promise<void>} options.check checks a file with
+   *   `encoding.upload`, and calls `show`
    */
   constructor({ title, hint, bytesMax, check }) {
+    this.encoding = new EncodingChoice(this.run.bind(this), () => {
+      this.preview.hidden = true;
+      return check(this.#content);
+    });
     /** @param {File} file */
     const open = async (file) => {
       this.preview.hidden = true;
       this.#fileName = file.name;
+      this.encoding.reset();
       if (file.size > bytesMax)
         throw new ApiError("too_large", `The file is larger than ${formatBytes(bytesMax)}.`);
       // Drop the file's MIME type, because browsers report many different ones for spreadsheets.
-      await check(new Blob([file]));
+      this.#content = new Blob([file]);
+      await check(this.#content);
       this.preview.focus();
     };
     this.zone = new DropZone({
@@ -50,7 +59,7 @@ export class UploadPreview {
   /** @param {unknown[]} children */
   show(...children) {
     const title = h("h2", { class: "card-title wrap-anywhere" }, this.#fileName);
-    setChildren(this.preview, title, ...children);
+    setChildren(this.preview, title, this.encoding.notice, ...children);
     this.preview.hidden = false;
   }
 
@@ -92,6 +101,7 @@ export class UploadPreview {
       setChildren(
         this.problem,
         errorNotice(error, { read: this.preview.hidden }),
+        this.preview.hidden && this.encoding.notice,
         rows.length > 0 && h("ul", list, rows),
       );
     });
