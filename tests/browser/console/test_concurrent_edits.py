@@ -149,8 +149,9 @@ def test_the_product_form_shows_the_values_that_it_would_replace(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
     item = shop.put_item(shop.unique_name("CUP"), "Cup", description="Blue.")
-    first, second = (open_page(browsers, shop, f"items/{item}") for _ in range(2))
-    for page, text, price in ((first, "Tall.", "3"), (second, "Light.", "4")):
+    first, second = (open_page(browsers, shop, f"items/{item}", 360) for _ in range(2))
+    theirs = f"Tall. https://example.com/{'a' * 60}"
+    for page, text, price in ((first, theirs, "3"), (second, "Light.", "4")):
         field(page, "Description").fill(f"Blue. {text}")
         field(page, "Price").fill(price)
         field(page, "Brand").fill("Ours")
@@ -160,7 +161,8 @@ def test_the_product_form_shows_the_values_that_it_would_replace(
     submit_in_vain(form, "Save", "Blue. Tall.")
     expect(form).to_contain_text("€3.00")
     expect(form.locator("[aria-invalid]")).to_have_count(2)
-    assert stored(shop, item)["description"] == "Blue. Tall."
+    assert stored(shop, item)["description"] == f"Blue. {theirs}"
+    assert second.evaluate("document.documentElement.scrollWidth") <= 360
 
     field(second, "Description").fill("Blue. Tall. Light.")
     save_item(second)
