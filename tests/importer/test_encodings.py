@@ -63,6 +63,8 @@ def test_western_text_is_read_with_a_warning(names):
     ("encoding", "names", "telling"),
     [
         ("cp1252", "Mug £5, Café table", "£5"),
+        ("cp1252", "CASTAñAS ±", "CASTAñAS"),
+        ("cp1252", "Théière", "Théière"),
         ("cp1254", "Çay bardağı, şık", "bardağı"),
         ("cp1250", f"{'Lange Namen ' * 6}Dětská čepice", "Dětská"),
         ("cp850", "Mágico", "Mágico"),  # Its á is a no-break space on Windows.
@@ -136,7 +138,7 @@ def test_utf_8_does_not_load_chardet(monkeypatch):
     assert read_names(price_list("Käse", "utf-8")) == "Käse"
 
 
-@pytest.mark.parametrize("end", [bytes(500), b"\x1a"], ids=["padding", "DOS"])
+@pytest.mark.parametrize("end", [bytes(500), b"\1\2"], ids=["padding", "controls"])
 def test_file_that_looks_binary_is_read_as_utf_8_or_as_chosen(end):
     assert read_names(price_list("Käse", "utf-8") + end) == "Käse"
     legacy = price_list("Käse", "cp850") + end

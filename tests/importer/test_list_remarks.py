@@ -128,11 +128,6 @@ def test_ordinary_prices_in_a_workbook_get_no_warning(prices: list[float]) -> No
     assert warnings(workbook({"S": [["Name", "Price"], *rows]})) == ""
 
 
-def test_spanish_is_not_taken_for_polish() -> None:
-    data = "Name,Price\nCASTAñAS ±,9.50\n".encode("cp1252")
-    assert items(data)[0].name == "CASTAñAS ±"
-
-
 def test_hyphenated_title_below_many_empty_rows() -> None:
     rows = [["Наименование работ", "Рекомендо-\nвана ціна"], ["Mug", "9.50"]]
     assert items(excel(rows, above=60))[0].price == 950

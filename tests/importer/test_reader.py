@@ -15,6 +15,7 @@ from cartnet.importer.fields.columns.headers import parse_column_map
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.products import reader, table_reader
 from cartnet.importer.products.parsed_file import IMPORT_ERRORS_SHOWN_MAX
+from cartnet.importer.rows.encodings import parse_encoding
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.workbooks import (
     IMPORT_WORKBOOK_BYTES_MAX,
@@ -92,8 +93,10 @@ class ReadFileTests(SynchronousTestCase):
         ]
         rows = [[*row, ""] if trailing and row else row for row in rows]
         text = csv_text(rows, separator).replace("\r\n", end)
+        # Two names are too few for a reliable guess among the legacy encodings.
+        chosen = None if encoding.startswith("utf") else parse_encoding(encoding)
 
-        found = parse(text.encode(encoding))
+        found = parse(text.encode(encoding), ImportOptions(encoding=chosen))
 
         self.assertEqual(found.errors.first, [])
         self.assertEqual(summarise(list(by_row(found).values())), summarise(CLEAN))

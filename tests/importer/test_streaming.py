@@ -8,6 +8,7 @@ from random import Random
 import msgspec
 import pytest
 
+from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.rows import encodings
 from cartnet.shop.api.field_types import ItemId, is_valid
@@ -21,12 +22,13 @@ def test_chunk_boundaries(encoding: str, monkeypatch: pytest.MonkeyPatch) -> Non
     name = "マグカップ、青い" if encoding == "cp932" else "Théière"
     rows = [[f"i{n}", name, "1.00", "x" * n + "\r\nmore"] for n in range(1, 40)]
     data = csv_text([["id", "name", "price", "description"], *rows]).encode(encoding)
-    whole = items(data)
+    options = ImportOptions(encoding="cp1252" if encoding == "cp1252" else None)
+    whole = items(data, options)
     assert [item.name for item in whole] == [name] * len(rows)
 
     for size in (61, 62, 63):
         monkeypatch.setattr(encodings, "_CHUNK_BYTES", size)
-        assert items(data) == whole
+        assert items(data, options) == whole
 
 
 def test_late_legacy_byte() -> None:
