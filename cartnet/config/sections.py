@@ -31,6 +31,9 @@ from cartnet.replication.cluster.topology import VACANT
 CONFIGURATION_ERROR_CHARACTERS_MAX: Final = 1_000
 """A configuration error that is longer than this has its middle elided."""
 
+_KEY_NAME: Final = re.compile(r"[^\s:]{1,30}(?![^\s:])")
+"""Matches the first word of a key, unless that is too long to be a setting's name."""
+
 _URL: Final = re.compile(r"https?://[!-~]+")
 
 SECRET_PLACEHOLDER: Final = "(set)"
@@ -75,6 +78,15 @@ class ConfigurationError(Exception):
 def printable(text: str) -> str:
     """Return ``text`` for a message, as a ``repr`` if it is not printable."""
     return text if text.isprintable() else repr(text)
+
+
+def _shorten_key(key: str) -> str:
+    """Return the part of a key that an error may show.
+
+    A line such as ``password: abc=`` puts a secret into the key.
+    """
+    name = found[0] if (found := _KEY_NAME.match(key)) else ""
+    return key if name == key else f"{name}…"
 
 
 def is_url(text: str) -> bool:
@@ -124,7 +136,7 @@ class Section:
         """Reject any key that is not in ``known``."""
         for key in self._values:
             if key not in known:
-                suggestions = get_close_matches(key.lower(), known, n=1)
+                suggestions = get_close_matches(_shorten_key(key).lower(), known, n=1)
                 hint = f"; did you mean {suggestions[0]}?" if suggestions else ""
                 self.reject(
                     key, f"unknown key; expected one of {', '.join(known)}{hint}"
@@ -132,12 +144,16 @@ class Section:
 
     def reject(self, key: str, expected: str) -> NoReturn:
         """Raise a :class:`ConfigurationError` for the value of ``key``."""
-        where = f"{self.source}: [{self.name}] {printable(key)}"
+        name = _shorten_key(key)
+        where = f"{self.source}: [{self.name}] {printable(name)}"
         if key not in self._values:
             raise ConfigurationError(f"{where} is missing: {expected}")
         value = repr(self._values[key])
-        if get_close_matches(key.lower(), SECRET_KEYS) or "://" in value:
+        if name != key or get_close_matches(key.lower(), SECRET_KEYS) or "://" in value:
             value = "(not shown)"
+        if "=" in self.raw(key).partition("\n")[2]:  # That setting may be a secret.
+            value = "(not shown)"
+            expected += " (an indented line with = is part of the value)"
         if mistake := likely_mistake(self.raw(key)):
             expected += f" ({mistake})"
         raise ConfigurationError(f"{where} = {value}: {expected}")
@@ -284,8 +300,8 @@ def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
     except configparser.DuplicateSectionError as error:
         line, problem = error.lineno, f"[{printable(str(error.section))}] appears twice"
     except configparser.DuplicateOptionError as error:
-        line = error.lineno
-        problem = f"{printable(error.option) or '='} appears twice in its section"
+        line, key = error.lineno, _shorten_key(error.option)
+        problem = f"{printable(key) or '='} appears twice in its section"
     except configparser.MissingSectionHeaderError as error:
         line, problem = error.lineno, "expected a [section] first"
     except configparser.ParsingError as error:

@@ -378,6 +378,21 @@ class RejectedTests(SynchronousTestCase):
             error = self.assertRaises(ConfigurationError, read_ini, text, "x.ini")
             self.assertNotIn("hunter2", "".join(traceback.format_exception(error)))
 
+    def test_secret_on_a_malformed_line_is_not_shown(self) -> None:
+        """Such a secret becomes part of a key, or of another key's value."""
+        mail = "[mail]\nserver = mail.example\nfrom = shop@example\n"
+        for text, shown in (
+            ("[cluster]\nengine: postgres://me:hunter2@db?ssl=on", "] engine… = "),
+            (f"{mail}password: hunter2==", "did you mean password?"),
+            (f"{mail}password some-long-text=hunter2", "] password… = "),
+            (f"{mail}password: hunter2=\npassword: hunter2=", "password… appears"),
+            (f"{mail}password =\n{'hunter2' * 6}=", "[mail] … = "),
+            (f"{mail}port = 25\n  password = hunter2", "an indented line"),
+        ):
+            error = self.assertRaises(ConfigurationError, parse, GROUPS + text, "x.ini")
+            self.assertNotIn("hunter2", str(error))
+            self.assertIn(shown, str(error))
+
     @given(st.text(alphabet="[]=:#s1 \n\tabc\x00\x1b%", max_size=60))
     def test_any_text_parses_or_gives_a_printable_error(self, text: str) -> None:
         try:
