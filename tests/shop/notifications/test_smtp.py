@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import os
+import ssl
 from dataclasses import replace
 from typing import Any, override
+from unittest import mock
 
 import pytest
 from aiosmtpd.smtp import AuthResult
@@ -15,6 +18,7 @@ from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.reset_mail import ResetMailer
 from cartnet.shop.notifications.sending.mail import Mailer
+from cartnet.shop.notifications.sending.smtp_client import tls_context
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import counting_bytes, memory_seams, quiet
 from tests.shop.notifications.smtp_case import (
@@ -230,6 +234,18 @@ class SecurityTests(SmtpTestCase):
             self.serve(**{option: context})
             self.assertIn("mismatch", await self.outage(tls=tls))
             self.assertEqual(self.server.reached, [])
+
+    def test_own_authority_replaces_the_systems(self) -> None:
+        with mock.patch.object(ssl.SSLContext, "set_default_verify_paths") as system:
+            self.certificate(trusted=True)
+        system.assert_not_called()
+
+    async def test_missing_file_of_authorities(self) -> None:
+        self.serve(tls_context=self.certificate(trusted=False))
+        tls_context.cache_clear()
+        with mock.patch.dict(os.environ, SSL_CERT_FILE=self.mktemp()):
+            self.assertIn("SSL_CERT_FILE", await self.outage(tls="starttls"))
+        self.assertEqual(self.server.reached, [])
 
     async def test_implicit_tls(self) -> None:
         """With ``tls = tls`` the connection begins with a handshake."""

@@ -28,6 +28,11 @@ _ADVICE: Final = (
         f" tls. {_PORTS}",
     ),
     (
+        r"^SSL_CERT_FILE",
+        "Set the environment variable SSL_CERT_FILE to a file of certificate"
+        " authorities that cartnet can read, or remove it.",
+    ),
+    (
         r"^the address ",
         "The mail cannot be sent to this address. Try another one.",
     ),

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import hmac
+import os
 import smtplib
 import socket
 import ssl
@@ -49,7 +50,14 @@ _host_name: Final = cache(socket.getfqdn)
 @cache
 def tls_context() -> ssl.SSLContext:
     """Return a context that verifies the server, which smtplib's default does not."""
-    context = ssl.create_default_context()
+    # Left to OpenSSL, the file would not replace the system's folder of authorities.
+    file, folder = os.getenv("SSL_CERT_FILE"), os.getenv("SSL_CERT_DIR")
+    try:
+        context = ssl.create_default_context(cafile=file or None, capath=folder or None)
+    except OSError as error:
+        raise Undelivered(
+            f"SSL_CERT_FILE cannot be read: {describe_error(error)}"
+        ) from None
     # Strict checks refuse a private authority made with a plain `openssl req -x509`.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     return context
