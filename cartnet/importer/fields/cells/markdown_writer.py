@@ -38,7 +38,7 @@ def write_markdown(html: str, *, keeps_lines: bool) -> tuple[str, bool]:
             autolinks=False, bullets="-", heading_style=ATX, table_infer_header=True
         )
         text = _tidy(converter.convert_soup(tree))
-        cells = _count_cells(text) if tree.table else 0
+        cells = _count_cells(text) if "|" in text and tree.table else 0
         fullness = max(len(text) / limit, cells / TABLE_CELLS_MAX)
         if fullness <= 1:
             return (text, is_cut) if converter.has_markup else ("", False)
@@ -74,13 +74,13 @@ class _Converter(_UntypedConverter):  # type: ignore[misc] # the base is Any
         return escape_line_start(text) if is_line_start else text
 
     def process_tag(self, node: Tag, parent_tags: set[str]) -> str:
+        # Line breaks bypass the library, which is slow for each element. The shop's
+        # renderer breaks a line at every line feed.
+        if node.name == "br":
+            return " " if "_inline" in parent_tags else "\n"
         text: str = super().process_tag(node, parent_tags)
         self.has_markup |= node.name in _ALWAYS_MARKUP and bool(text.strip())
         return text
-
-    def convert_br(self, el: Tag, text: str, parent_tags: set[str]) -> str:
-        # The shop's renderer breaks a line at every line feed.
-        return " " if "_inline" in parent_tags else "\n"
 
     def convert_hN(  # noqa: N802 (markdownify's name)
         self, n: int, el: Tag, text: str, parent_tags: set[str]
