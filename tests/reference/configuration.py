@@ -47,7 +47,8 @@ _OTHER_VARIABLES: Final = {
     "CARTNET_STOP_SECONDS": "The seconds after which the service manager kills a"
     " stopping process. It limits the last upload of the off-site backup.",
     "PGPASSWORD": "PostgreSQL's password, if `[cluster] engine` has none.",
-    "SSL_CERT_FILE": "The certificate authorities to trust instead of the system's.",
+    "SSL_CERT_FILE": "The certificate authorities to trust instead of the system's."
+    " Restart cartnet after you change the file.",
     "TMPDIR": "The folder for the temporary files of imports, checks and backups.",
 }
 
