@@ -50,7 +50,7 @@ HEAVY_MODULES = {
     "cartnet.importer.importer",
     "cartnet.importer.products.reader",
     "cartnet.web.site.openapi",
-    "charset_normalizer",
+    "chardet",
     "fontTools",
     "fpdf",
     "markdown_it",

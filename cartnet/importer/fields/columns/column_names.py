@@ -72,6 +72,9 @@ Its columns can be in any order. A missing column or an empty cell changes nothi
 file with ``id,price`` changes only prices. A new product needs a name and a price. An
 overlong name, description, category or option is shortened.
 
+In every upload, the encoding of a file that is not Unicode is a guess. The report then
+quotes some words. If they look wrong, choose another ``encoding``.
+
 :column id: The SKU, which must be unique in the whole file. If it is empty, an id is
     made from the name.
 :column name: The name in carts and orders.
