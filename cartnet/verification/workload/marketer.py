@@ -13,6 +13,8 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.history import Operation
     from cartnet.verification.workload.load_profile import LoadProfile
 
+_RENAME_ATTEMPTS: Final = 10
+
 _SALES_MAX: Final = 100
 """The most sales to create. With more, the shop would drop or refuse some."""
 
@@ -33,8 +35,9 @@ class Marketer(Owner):
         await self._schedule(self._new_sale())
         await self._change_welcome_code()
         steps = [self._change_settings, self._load_tax_table, self._restrict_code]
-        steps += [self._change_welcome_code, self._raise_order_number, self._rename]
+        steps += [self._change_welcome_code, self._raise_order_number]
         steps += [self._change_sales, self._edit_item, self._write_back] * 2
+        steps += [self._rename] * 2
         steps += [self._schedule_drop, self._regroup, self._regroup, self._drop_variant]
         while not self.stopping:
             await self.random.choice(steps)()
@@ -124,9 +127,15 @@ class Marketer(Owner):
         )
 
     async def _rename(self) -> None:
+        """Put an item into a category, so that it exists, and rename the category."""
         category, other = self.random.sample(offers.CATEGORIES, 2)
+        item = self.random.choice(self.scope.items)
+        await self._write("change_item", item=item, category=category)
         to = self.random.choice((other, *[f"{category}{len(self._sales)}"] * 3))
-        await self._write("rename_category", category=category, to=to)
+        for _ in range(_RENAME_ATTEMPTS):  # It is refused while an import runs.
+            done = await self._write("rename_category", category=category, to=to)
+            if done.outcome != "refused":
+                return
 
     async def _write_back(self) -> None:
         """Write the prices that a read has returned, as a careless program does."""
