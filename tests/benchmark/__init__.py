@@ -17,6 +17,8 @@ files, so no result depends on an earlier load. Read in this order::
     layouts.py     starts a public shop on one server, on replicas or on PostgreSQL
     storefront.py  fills a running shop with items, and lists its pages
     rush/          a separate command: a flash sale over HTTP
+    sweep/         a separate command: times every call, route and command
+    test_sweep.py  checks that the sweep leaves no operation untimed
     lighthouse.py  a separate command: Lighthouse's scores behind Caddy
     purchase.py    a separate command: the processor time of a stranger's purchase
     instructions.py  a separate command: the instructions of that purchase

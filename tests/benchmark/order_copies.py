@@ -2,12 +2,14 @@
 
 The copies are not indexed, like the orders of a shop that has just been upgraded. Each
 has its own number, id, times and document numbers. Wherever an order's texts contain
-``ORIGINAL``, a copy has :func:`mark` instead.
+``ORIGINAL``, a copy has :func:`mark` instead. Each hundred invoices have a day of their
+own, and the last ones are from yesterday.
 """
 
 from __future__ import annotations
 
 from contextlib import closing
+from datetime import UTC, date, datetime, timedelta
 from typing import Any, Final
 
 import psycopg
@@ -47,6 +49,25 @@ def mark(copy: int) -> str:
     return f"copy{copy}x"
 
 
+def days_ago(days: int) -> date:
+    return datetime.now(UTC).date() - timedelta(days)
+
+
+def _day_of_copy(copies: int) -> str:
+    """Return the SQL for the day of a document or its ledger row, as YYYYMMDD."""
+    days = " ".join(
+        f"WHEN {n} THEN {days_ago(1 + copies - n):%Y%m%d}" for n in range(copies + 1)
+    )
+    return f"CASE log_index / {_INDEXES_APART} {days} END"
+
+
+def _date_in_json(day: str) -> str:
+    """Return the SQL for a document's field ``date``, given the SQL for its day."""
+    places = ("1, 4", "5, 2", "7, 2")
+    parts = [f"SUBSTR(CAST({day} AS TEXT), {place})" for place in places]
+    return """'"date":"' || """ + " || '-' || ".join(parts)
+
+
 def _copy_rows(cursor: Any, table: str, copies: int, **changes: str) -> None:
     columns = cursor.execute(f"SELECT * FROM {table} LIMIT 0").description
     values = [(_CHANGES | changes).get(name, f'"{name}"') for name, *_ in columns]
@@ -72,6 +93,10 @@ def _copy_shard(cursor: Any, copies: int) -> None:
     _copy_rows(cursor, "order_events", copies, number=f"number + n * {events}")
     _copy_rows(cursor, "payments", copies, event=f"event + n * {events}")
     _copy_rows(cursor, "documents", copies)
+    day = _day_of_copy(copies)
+    old, new = map(_date_in_json, ('"day"', day))
+    content = f"REPLACE(content, {old}, {new})"
+    cursor.execute(f'UPDATE documents SET "day" = {day}, content = {content}')
 
 
 def _copy_ledger(cursor: Any, copies: int) -> None:
@@ -79,7 +104,10 @@ def _copy_ledger(cursor: Any, copies: int) -> None:
     counters = ("position", "count", "order_number")
     changes = {name: f'"{name}" + n * {ORIGINALS}' for name in counters}
     number = f"'R-' || ({changes['count']})"
-    _copy_rows(cursor, "ledger", copies, number=number, **changes)
+    index = "CAST(SUBSTR(order_id, LENGTH(group_id) + 2) AS BIGINT)"
+    order_id = f"group_id || '-' || ({index} + n * {_INDEXES_APART})"
+    _copy_rows(cursor, "ledger", copies, number=number, order_id=order_id, **changes)
+    cursor.execute(f'UPDATE ledger SET "day" = {_day_of_copy(copies)}')
     added = copies * ORIGINALS
     cursor.execute(
         f"UPDATE invoice_series SET last_count = last_count + {added},"

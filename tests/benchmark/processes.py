@@ -7,6 +7,7 @@ import platform
 import resource
 import time
 from collections.abc import Collection
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -33,6 +34,26 @@ def processor_seconds(pid: int) -> float:
     stat = Path(f"/proc/{pid}/stat").read_text()
     user, system = stat.rpartition(")")[2].split()[11:13]
     return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
+
+def tree_processor_seconds(pid: int) -> float:
+    """Return the CPU time of a process and its descendants, including ended ones.
+
+    The time of a running process is exact, and not rounded to the kernel's ticks.
+    """
+    process = Path(f"/proc/{pid}")
+    try:
+        # This is the id that clock_getcpuclockid(3) returns on Linux.
+        own = time.clock_gettime((~pid << 3) | 2)
+        ended = (process / "stat").read_text().rpartition(")")[2].split()[13:15]
+    except OSError:
+        return 0  # It has just ended, and now counts for its parent.
+    children: list[str] = []
+    for thread in process.glob("task/*/children"):
+        with suppress(OSError):
+            children += thread.read_text().split()
+    running = sum(tree_processor_seconds(int(child)) for child in children)
+    return own + running + sum(map(int, ended)) / os.sysconf("SC_CLK_TCK")
 
 
 def mebibytes(pid: int) -> float:
