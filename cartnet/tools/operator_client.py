@@ -55,7 +55,8 @@ TRANSIENT_CODES: Final = frozenset(
 type Retries = Literal["never", "after_login", "always"]
 """The situations in which a client retries. Retried calls must be safe to repeat.
 
-With ``after_login``, a command fails at once if no server is running.
+With ``after_login``, a failed connection is not retried until a login has succeeded, so
+that a command fails at once if no server is running.
 """
 
 type CallResult = bytes | ApiError
@@ -207,7 +208,7 @@ class OperatorClient[T: Transport = Transport]:
                 await self._log_in()
                 return await attempt()
             except (ApiError, OSError) as error:
-                if self._retries != "always" or not _is_transient(error):
+                if not self._may_retry(error):
                     raise
                 self.check_interrupt()
                 if len(done) > done_before:
@@ -223,6 +224,11 @@ class OperatorClient[T: Transport = Transport]:
                     # An overloaded shop must not keep a command waiting for ever.
                     deadline += seconds if code == "rate_limited" else 0
             await self.pause(RETRY_PAUSE_SECONDS)
+
+    def _may_retry(self, error: ApiError | OSError) -> bool:
+        if isinstance(error, OSError):
+            return self._retries == "always"
+        return self._retries != "never" and _is_transient(error)
 
     async def _log_in(self) -> None:
         """Log in if necessary, or check the API token that the transport sends."""
@@ -255,9 +261,7 @@ class OperatorClient[T: Transport = Transport]:
         return msgspec.Raw(result)
 
 
-def _is_transient(error: ApiError | OSError) -> bool:
-    if isinstance(error, OSError):
-        return True
+def _is_transient(error: ApiError) -> bool:
     # A rolling upgrade ends only when the administrator acts, which may take long.
     return error.code in TRANSIENT_CODES and "upgrading" not in error.details
 

@@ -124,6 +124,15 @@ class OperatorClientTests(TestCase):
         expected = [LOGIN, LOGIN, *["GET items"] * 3, LOGOUT]
         self.assertEqual(self.console.requests, expected)
 
+    async def test_first_login_is_retried_if_the_console_answers(self) -> None:
+        """An election or a rush does not mean that no server is running."""
+        self.console.scripts = {LOGIN: [error("unavailable"), error("overloaded")]}
+        client = console_client(reactor, self.url, PASSWORD, 30, "after_login")
+
+        await run_and_close(client, client.call("list_items", {}))
+
+        self.assertEqual(self.console.requests, [*[LOGIN] * 3, "GET items", LOGOUT])
+
     async def test_concurrent_calls_meet_an_expired_session(self) -> None:
         """One logs in again, and the other waits for it instead of logging out."""
         client = console_client(reactor, self.url, PASSWORD, 30, "always")
