@@ -115,8 +115,10 @@ def serve_calls(function: Callable[..., object], seconds_max: int | None) -> Non
         except EOFError:
             return
         signal.alarm(seconds_max or 0)  # The signal ends the process.
-        result = function(*args)
-        signal.alarm(0)
+        try:
+            result = function(*args)
+        finally:
+            signal.alarm(0)
         pickle.dump(result, sys.stdout.buffer)
         sys.stdout.buffer.flush()
 

@@ -21,14 +21,15 @@ pytestmark = pytest.mark.full
 @pytest.mark.parametrize(
     ("read", "message"),
     [
-        ("signal.pause()", "the workbook takes too long to read"),
+        # This loop stays in C code, where a signal handler in Python would never run.
+        ("sum(range(10**11))", "the workbook takes too long to read"),
         ("1 / 0", r"the workbook reader failed \(ZeroDivisionError"),
         ("os._exit(3)", r"the workbook reader failed \(exit status 3\)"),
     ],
 )
 def test_failing_child(read, message, tmp_path, monkeypatch):
     patch = (
-        "import os, signal\n"
+        "import os\n"
         "from cartnet.web.files import plan_runners\n"
         "plan_runners.WORKBOOK_SECONDS_MAX = 1\n"
         f"plan_runners.ImportPlan.read = lambda _: {read}"
