@@ -168,6 +168,43 @@ def test_feed_that_declares_iso_8859_1_may_have_a_euro_sign():
     assert (doubt.sample.name, doubt.sample.words) == ("Windows-1252", ("£5", "6€"))
 
 
+@pytest.mark.parametrize(
+    ("declared", "name"),
+    [
+        ("ISO-8859-5", "Свеча белая"),
+        ("ISO-8859-9", "Çay bardağı"),
+        ("ISO-8859-13", "Žvakė"),
+        ("KOI8-U", "Свічка"),
+        ("EUC-KR", "수건"),
+        ("Shift_JIS", "タオル~"),
+        ("windows-1252", "Mug £5"),
+    ],
+)
+def test_feed_is_read_in_the_encoding_that_it_declares(declared, name):
+    feed = (
+        f'\n<?xml version="1.0" encoding="{declared}"?><rss><item><id>1</id>'
+        f"<title>{name}</title><price>5.00</price></item></rss>"
+    )
+    assert read_names(feed.encode(declared)) == name
+
+
+@pytest.mark.parametrize("declared", ["UTF-8", "no-such-encoding"])
+def test_feed_with_a_false_declaration_is_guessed(declared):
+    feed = f'<?xml version="1.0" encoding="{declared}"?><rss>Größe für Löffel</rss>'
+    _, doubt = choose_encoding(io.BytesIO(feed.encode("cp1252")), None)
+    assert "Größe" in doubt.sample.words
+
+
+def test_misread_pound_sign_keeps_the_amounts_and_offers_windows_1252():
+    text = "SKU,Name,Price\r\nA-9672,Egg cup,£4.70\r\nA-0573,Jam jar,£7.50\r\n"
+    data = text.encode("cp1252")
+
+    doubt, *_ = parse(data, currency="GBP").notices
+
+    assert [item.price for item in items(data)] == [470, 750]
+    assert (doubt.warning, doubt.options) == (True, {"encoding": "Windows-1252"})
+
+
 @pytest.mark.parametrize("odd", ["Silk èpil", "It´s Tivùsat"])
 def test_a_few_odd_words_do_not_make_italian_a_central_european_language(odd):
     names = ", ".join([odd, *["Caffè di qualità"] * 20])

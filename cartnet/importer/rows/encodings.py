@@ -34,8 +34,21 @@ _DETECTED: Final = (
 )
 """The encodings that chardet chooses from. Each further one causes wrong guesses."""
 
-_READ_AS: Final = {"ascii": "utf-8", "utf-8-sig": "utf-8", "iso8859-1": "cp1252"}
-"""The codecs for some of chardet's answers. Browsers also read ISO 8859-1 like this."""
+_XML_DECLARATION: Final = re.compile(rb"""(?i)\s*<\?xml[^<>]*encoding=["'](?!utf)""")
+"""Matches a declared legacy encoding, which chardet follows only if it is included."""
+
+_READ_AS: Final = {
+    "ascii": "utf-8",
+    "utf-8-sig": "utf-8",
+    "iso8859-1": "cp1252",
+    "iso8859-9": "cp1254",
+    "euc_kr": "cp949",
+    "shift_jis_2004": "cp932",
+}
+"""The codecs for some of chardet's answers. Browsers read these names like this too."""
+
+_POUND_SIGN: Final = re.compile(rb"\xa3[\d)]")
+"""Matches ``£5`` and ``(£)`` in Windows-1252, which chardet often misreads."""
 
 _DISPLAY_NAMES: Final = {
     "utf-16-le": "UTF-16",
@@ -200,7 +213,7 @@ def _guess_encodings(excerpt: bytes) -> list[str]:
     guesses = chardet.detect_all(
         excerpt,
         ignore_threshold=True,
-        include_encodings=_DETECTED,
+        include_encodings=None if _XML_DECLARATION.match(excerpt) else _DETECTED,
         compat_names=False,
         prefer_superset=False,
         no_match_encoding=None,
@@ -219,6 +232,8 @@ def _find_doubt(excerpt: bytes, codec: str, rivals: list[str]) -> EncodingDoubt 
     words = [word for word in dict.fromkeys(_WORD.findall(text)) if not word.isascii()]
     if not words:
         return None
+    if "cp1252" in rivals and _POUND_SIGN.search(excerpt):
+        rivals = ["cp1252", *rivals]
     rival = next((r for r in rivals if excerpt.decode(r, "replace") != text), None)
     if rival:
         words.sort(key=lambda word: read_as(rival, word) == word)
