@@ -134,6 +134,23 @@ def test_reviews_take_no_order_from_a_date_that_does_not_show_it(other):
 
 
 @pytest.mark.parametrize(
+    ("other", "day"),
+    [
+        ("30-11-24", "2025-03-24"),
+        ("24-11-30", "2024-03-25"),
+        ("15-11-24", None),
+    ],
+)
+def test_reviews_take_no_order_that_puts_one_in_the_future(other, day):
+    rows = [["sku", "rating", "date"], ["A", "5", "24-03-25"], ["A", "5", other]]
+
+    plan = review_plan.plan_upload(csv_text(rows).encode(), "UTC", at("2027-01-01T00Z"))
+
+    found = [each.created_at for each in plan.reviews[:1]]
+    assert found == ([at(f"{day}T12Z")] if day else [])
+
+
+@pytest.mark.parametrize(
     ("end", "expected"),
     [
         ("31 Dec 2030", "2031-01-01T00:00+01"),

@@ -87,17 +87,19 @@ def read_name(cell: str, *, is_full: bool) -> str | None:
 class DateReader:
     """Reads the dates of one file.
 
-    :param cells: All its dates, which show whether the day or the month comes first.
+    :param cells: All its dates, which show the order of day, month and year.
+    :param latest: The latest Unix time at which a review can have been written.
     """
 
-    def __init__(self, cells: Iterable[str]) -> None:
-        shown: set[Order] = set()
+    def __init__(self, cells: Iterable[str], latest: float) -> None:
+        self._orders = set(Order)
         for cell in cells:
             with suppress(ValueError):
-                ((order, moment),) = parse_date(cell, UTC).readings.items()
-                if moment.day > 12 and order is not Order.EVIDENT:
-                    shown.add(order)
-        self._order = shown.pop() if len(shown) == 1 else Order.EVIDENT
+                readings = parse_date(cell, UTC).readings
+                past = {o for o, at in readings.items() if at.timestamp() <= latest}
+                shows_day = any(readings[order].day > 12 for order in past)
+                if shows_day and Order.EVIDENT not in past:
+                    self._orders &= past
 
     def read(self, cell: str, zone: tzinfo) -> int:
         """Return a time in seconds since 1970.
@@ -106,7 +108,8 @@ class DateReader:
         """
         try:
             parsed = parse_date(cell, zone)
-            moment = parsed.readings.get(self._order) or parsed.only_reading()
+            fitting = {o: at for o, at in parsed.readings.items() if o in self._orders}
+            moment = parsed._replace(readings=fitting or parsed.readings).only_reading()
         except AmbiguousDate as error:
             raise Skipped(f"The date is unclear: {error}.") from None
         except ValueError:

@@ -189,9 +189,8 @@ class _Planner:
     def __init__(self, rows: list[CommentRow], zone: ZoneInfo, now: float) -> None:
         self.report = ReviewUploadReport(False, 0, 0, [], [], [])
         self._rows, self._zone, self._now = rows, zone, now
-        self._dates = DateReader(
-            row.cells.get(column, "") for row in rows for column in ("date", "utc_date")
-        )
+        dates = (row.cells.get(c, "") for row in rows for c in ("date", "utc_date"))
+        self._dates = DateReader(dates, now + _CLOCK_ERROR_SECONDS)
         self._reviews: dict[str, PlannedReview] = {}
         self._comments: dict[tuple[OldProduct, str], str] = {}  # Gives fingerprints.
         self._repliers: dict[str, None] = {}

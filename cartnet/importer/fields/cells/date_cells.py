@@ -78,7 +78,7 @@ class AmbiguousDate(ValueError):
 class DateCell(NamedTuple):
     """The times that a cell may mean.
 
-    :ivar readings: at least one time, each with a zone and on a different day.
+    :ivar readings: a time with a zone for each possible order, at least one.
     :ivar has_time: whether the cell gives a time. If not, the readings are at midnight.
     :ivar has_zone: whether the cell names a time zone.
     """
@@ -89,7 +89,7 @@ class DateCell(NamedTuple):
 
     def only_reading(self) -> datetime:
         """Return the time, or raise :class:`AmbiguousDate` if there are several."""
-        times = list(self.readings.values())
+        times = list(dict.fromkeys(self.readings.values()))
         if len(times) > 1:
             words = " or ".join(f"{each.day} {each:%B %Y}" for each in times)
             digits = " or ".join(str(each.date()) for each in times)
@@ -119,8 +119,7 @@ def parse_date(text: str, zone: tzinfo) -> DateCell:
     days: dict[Order, date] = {}
     for order, numbers in _split_day(text[: found.start()] if found else text).items():
         with suppress(ValueError):
-            if (day := date(*numbers)) not in days.values():
-                days[order] = day
+            days[order] = date(*numbers)
     if not days:
         raise ValueError("the text is no date")
     zone = clock.tzinfo or zone
