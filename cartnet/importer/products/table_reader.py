@@ -151,6 +151,7 @@ class TableReader:
             header, table.options.columns, ignore_tax=table.options.ignore_tax
         )
         self._contents = ColumnContents(header, table.options.columns)
+        self._is_layout_known = table.sheet.layout().is_known
         self._hidden_rows = table.sheet.hidden_rows()
         self._struck_rows = table.sheet.struck_rows(
             [at for role in ("name", "price") for at in header.positions.get(role, ())]
@@ -222,7 +223,7 @@ class TableReader:
         yield from self._prices.notices()
         yield from self._unknown_columns.notices(explained)
         yield from self._weight_notices()
-        if self._hidden_rows is None:
+        if not self._is_layout_known:
             yield Notice(
                 "This workbook does not reveal which rows are hidden, so all of them"
                 " were read. To check for hidden rows, save it as .xlsx.",
@@ -254,7 +255,7 @@ class TableReader:
         options = self._table.options
         if options.omits_row(number):
             return "you chose to leave it out"
-        if options.omit_hidden_rows and number in (self._hidden_rows or ()):
+        if options.omit_hidden_rows and number in self._hidden_rows:
             return "it is hidden in the workbook"
         return ""
 
@@ -347,7 +348,7 @@ class TableReader:
         if item is None and not _is_usable_id(item_row.id):
             parsed.has_unknown_ids = True
             return
-        if row.row in (self._hidden_rows or ()):
+        if row.row in self._hidden_rows:
             row.notes.append(_HIDDEN)
         if row.row in self._struck_rows:
             row.notes.append(_STRUCK)

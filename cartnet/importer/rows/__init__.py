@@ -21,9 +21,9 @@ Read in this order::
     xml_records.py     parses untrusted XML as a stream of records
     wxr.py             reads the posts of WordPress's own export
     workbook_parts.py  parses the XML parts of a zipped workbook
-    appearance.py      finds the hidden rows and the number formats of an .xls file
-    sheet_layout.py    holds the same for a sheet of a zipped workbook
-    xlsx_layout.py     finds that layout in an .xlsx file
+    sheet_layout.py    holds a sheet's hidden rows, struck-out cells and formats
+    xls_layout.py      finds that layout in an .xls file
+    xlsx_layout.py     finds it in an .xlsx file
     ods_layout.py      finds it, and the merged cells, in a LibreOffice file
     shown_cells.py     copies the values of merged cells, and finds errors and units
     corrections.py     applies the user's corrections to the cells

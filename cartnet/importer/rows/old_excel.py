@@ -11,10 +11,8 @@ import io
 from collections.abc import Iterator
 from contextlib import suppress
 from decimal import Decimal
-from functools import cached_property
 from typing import Any, Final
 
-from cartnet.importer.rows.appearance import hidden_xls_rows
 from cartnet.importer.rows.encodings import (
     choose_encoding,
     display_name,
@@ -39,7 +37,6 @@ class OldWorkbook:
     """
 
     def __init__(self, data: bytes, chosen: str | None) -> None:
-        self._data = data
         self._book = book = _open(data)
         check_sheet_count(book.nsheets)
         self.encoding, self.encoding_doubt = choose_encoding(
@@ -59,14 +56,6 @@ class OldWorkbook:
         for number, row in enumerate(sheet.get_rows(), 1):
             cells = [to_cell(self._value(cell, with_errors)) for cell in row]
             yield number, [*cells, *[""] * (sheet.ncols - len(row))]
-
-    def hidden_rows(self, name: str) -> frozenset[int] | None:
-        """Return the numbers of a sheet's hidden rows, or None if they are unknown."""
-        return self._hidden_rows.get(name)
-
-    @cached_property
-    def _hidden_rows(self) -> dict[str, frozenset[int]]:
-        return hidden_xls_rows(self._data)
 
     def _value(self, cell: Any, with_errors: bool) -> object:
         from xlrd import biffh, xldate

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import io
+import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from decimal import Decimal
 from functools import partial
 from itertools import chain
@@ -17,12 +18,6 @@ from cartnet.base.limits import (
     IMPORT_FILE_BYTES_MAX,
     IMPORT_ROW_CHARACTERS_MAX,
 )
-from cartnet.importer.rows.appearance import (
-    NumberFormats,
-    struck_xls_rows,
-    xls_number_formats,
-    xls_shows_three_decimals,
-)
 from cartnet.importer.rows.csv_rows import SEPARATORS, detect_separator, read_csv
 from cartnet.importer.rows.encodings import (
     EncodingDoubt,
@@ -33,6 +28,7 @@ from cartnet.importer.rows.encodings import (
 )
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.old_excel import OldWorkbook
+from cartnet.importer.rows.sheet_layout import NumberFormats, SheetLayout
 from cartnet.importer.rows.workbooks import (
     MergedCells,
     Workbook,
@@ -40,6 +36,7 @@ from cartnet.importer.rows.workbooks import (
     is_workbook,
     read_workbook_bytes,
 )
+from cartnet.importer.rows.xls_layout import XlsLayout
 
 IMPORT_ROWS_MAX: Final = 5_000_000
 """The most rows in a CSV file, including those that are not items."""
@@ -53,6 +50,9 @@ FILE_TOO_LARGE: Final = (
     f"the file is too large: expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB"
 )
 
+_QUOTED: Final = re.compile(r'"[^"]*"')
+_THREE_DECIMALS: Final = re.compile(r"0\.000(?![0#%])")
+
 
 @dataclass(frozen=True)
 class Sheet:
@@ -62,11 +62,7 @@ class Sheet:
     :ivar encoding: the name of the text encoding, or None for a workbook that is
         newer than Excel 4.
     :ivar name: the name of a workbook's sheet, and otherwise None.
-    :ivar hidden_rows: returns the numbers of the hidden rows, or None if unknown.
-    :ivar struck_rows: returns the rows with struck-out text in any of the given
-        columns.
-    :ivar shows_three_decimals: tells whether a column shows 1.25 as 1.250.
-    :ivar number_formats: returns at least the formats that contain the given text.
+    :ivar layout: returns a workbook's hidden rows and styles.
     :ivar comments: returns the comments and text boxes of the whole workbook.
     :ivar fraction_read: tells how far the rows have been read.
     """
@@ -79,12 +75,7 @@ class Sheet:
     is_hidden: bool = False
     encoding_doubt: EncodingDoubt | None = None
     merged_cells: Callable[[], MergedCells] = dict
-    hidden_rows: Callable[[], frozenset[int] | None] = frozenset
-    struck_rows: Callable[[Sequence[int]], frozenset[int]] = field(
-        default=lambda _: frozenset()
-    )
-    shows_three_decimals: Callable[[int], bool] = field(default=lambda _: False)
-    number_formats: Callable[[str], NumberFormats] = field(default=lambda _: {})
+    layout: Callable[[], SheetLayout] = SheetLayout
     comments: Callable[[], list[str]] = list
     fraction_read: Callable[[], float] = float
     read_with_errors: Callable[[], Iterator[tuple[int, Row]]] | None = None
@@ -98,6 +89,28 @@ class Sheet:
         """
         read = self.read_with_errors if with_errors else None
         return _check_limits((read or self._read)())
+
+    def hidden_rows(self) -> frozenset[int]:
+        return frozenset(self.layout().hidden_rows)
+
+    def struck_rows(self, columns: Sequence[int]) -> frozenset[int]:
+        """Return the rows with struck-out text in any of ``columns``."""
+        styled = self.layout().columns
+        return frozenset(row for at in columns for row in styled[at].struck_rows)
+
+    def number_formats(self, having: str) -> NumberFormats:
+        """Return the number formats that contain the text ``having``."""
+        return {
+            (row, at): code
+            for at, column in self.layout().columns.items()
+            for row, code in zip(column.formatted_rows, column.formats, strict=True)
+            if having in code
+        }
+
+    def shows_three_decimals(self, column: int) -> bool:
+        """Return whether a column of an Excel sheet shows 1.25 as 1.250."""
+        codes = set(self.layout().columns[column].formats)
+        return any(_THREE_DECIMALS.search(_QUOTED.sub("", code)) for code in codes)
 
 
 class TextFile(NamedTuple):
@@ -159,12 +172,9 @@ def read_sheets(
             name,
             read_with_errors=partial(workbook.rows, name, with_errors=True),
             is_hidden=is_hidden,
-            shows_three_decimals=partial(workbook.shows_three_decimals, name),
-            number_formats=partial(workbook.number_formats, name),
-            comments=lambda: workbook.comments,
+            comments=workbook.layout.comments,
             merged_cells=partial(workbook.merged_cells, name),
-            struck_rows=partial(workbook.struck_rows, name),
-            hidden_rows=partial(workbook.hidden_rows, name),
+            layout=partial(workbook.layout.sheet, name),
         )
 
 
@@ -180,6 +190,7 @@ def find_encoding_doubt(file: IO[bytes], chosen: str | None) -> EncodingDoubt | 
 
 def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
     workbook = OldWorkbook(data, chosen)
+    layout = XlsLayout(data, workbook.encoding)
     for name in workbook.sheet_names():
         yield Sheet(
             "workbook",
@@ -188,10 +199,7 @@ def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
             name,
             read_with_errors=partial(workbook.rows, name, with_errors=True),
             encoding_doubt=workbook.encoding_doubt,
-            shows_three_decimals=partial(xls_shows_three_decimals, data, name),
-            number_formats=partial(xls_number_formats, data, name),
-            struck_rows=partial(struck_xls_rows, data, name),
-            hidden_rows=partial(workbook.hidden_rows, name),
+            layout=partial(layout.sheet, name),
         )
 
 

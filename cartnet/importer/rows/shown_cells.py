@@ -8,6 +8,7 @@ from decimal import Decimal
 from typing import Final, NamedTuple
 
 from cartnet.importer.rows.corrections import CorrectedText
+from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Cell, Row, Sheet
 from cartnet.importer.rows.workbooks import NO_RESULT, MergedCells
 
@@ -69,7 +70,13 @@ def shown_rows(
     """Yield a sheet's rows with their errors, number formats and merged cells.
 
     :param covered: selects the columns of a merged cell that get its value.
+    :raises UnreadableFile: if the sheet's layout is unknown.
     """
+    if not sheet.layout().is_known:
+        raise UnreadableFile(
+            "the workbook does not reveal which rows are hidden or struck out: save it"
+            " as .xlsx"
+        )
     formats = sheet.number_formats("")
 
     def add_format(cell: Cell, number_format: str | None) -> Cell:

@@ -49,7 +49,7 @@ class WorkbookParts:
         self,
         path: str,
         start: Callable[[str, dict[str, str]], object],
-        add_text: Callable[[str], object],
+        add_text: Callable[[str], object] | None = None,
         end: Callable[[str], object] | None = None,
     ) -> None:
         """Pass a part's start tags, texts and end tags to the given functions."""

@@ -9,24 +9,14 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from decimal import Decimal
-from functools import cached_property
 from typing import IO, Any, Final, NamedTuple
 
 import python_calamine
 
-from cartnet.importer.rows.appearance import (
-    THREE_DECIMALS,
-    NumberFormats,
-    hidden_xls_rows,
-    struck_xls_rows,
-    xls_comments,
-    xls_number_formats,
-    xls_shows_three_decimals,
-)
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.ods_layout import ODS_CONTENT, OdsLayout
-from cartnet.importer.rows.sheet_layout import SheetLayout
 from cartnet.importer.rows.workbook_parts import WorkbookParts
+from cartnet.importer.rows.xls_layout import XlsLayout
 from cartnet.importer.rows.xlsx_layout import XlsxLayout, find_workbook
 
 IMPORT_WORKBOOK_BYTES_MAX: Final = 16 * 1024 * 1024
@@ -112,10 +102,9 @@ class Workbook:
 
     def __init__(self, file: IO[bytes]) -> None:
         data = read_workbook_bytes(file)
-        self._layout = _open_layout(data) if data.startswith(_ZIP) else None
+        self.layout = _open_layout(data)
         with _explained_errors():
             self._workbook = python_calamine.load_workbook(io.BytesIO(data))
-        self._data = data
         self._loaded: python_calamine.CalamineSheet | None = None
 
     def sheets(self) -> Iterator[tuple[str, bool]]:
@@ -139,7 +128,7 @@ class Workbook:
         )
         uncalculated = defaultdict[int, list[int]](list)
         if with_errors:
-            for number, column in self._sheet_layout(name).uncalculated:
+            for number, column in self.layout.sheet(name).uncalculated:
                 uncalculated[number].append(column)
         for number, row in enumerate(rows, 1):
             if number > IMPORT_WORKBOOK_ROWS_MAX:
@@ -160,54 +149,17 @@ class Workbook:
         try:
             ranges = self._sheet(name).merged_cell_ranges
         except python_calamine.MergedCellsNotSupported:
-            ranges = self._sheet_layout(name).merged
+            ranges = self.layout.sheet(name).merged
         merged: MergedCells = defaultdict(list)
         for (top, left), (bottom, right) in ranges:
             merged[top + 1].append(MergedCell(range(left, right + 1), bottom + 1))
         return merged
 
-    def hidden_rows(self, name: str) -> frozenset[int] | None:
-        """Return the numbers of a sheet's hidden rows, or None if they are unknown."""
-        if self._data.startswith(_OLE):
-            return self._hidden_xls_rows.get(name)
-        return frozenset(self._layout.sheet(name).hidden_rows) if self._layout else None
-
-    def struck_rows(self, name: str, columns: Sequence[int]) -> frozenset[int]:
-        """Return a sheet's rows with struck-out text in any of ``columns``."""
-        if self._data.startswith(_OLE):
-            return struck_xls_rows(self._data, name, columns)
-        return self._sheet_layout(name).struck_rows(columns)
-
-    def number_formats(self, name: str, having: str = "") -> NumberFormats:
-        if self._data.startswith(_OLE):
-            return xls_number_formats(self._data, name, having)
-        return self._sheet_layout(name).number_formats(having)
-
-    def shows_three_decimals(self, name: str, column: int) -> bool:
-        """Return whether a column of an Excel sheet shows 1.25 as 1.250."""
-        if self._data.startswith(_OLE):
-            return xls_shows_three_decimals(self._data, name, column)
-        if not isinstance(self._layout, XlsxLayout):
-            return False
-        formats = set(self._layout.sheet(name).columns[column].formats)
-        return any(map(THREE_DECIMALS.search, formats))
-
-    @cached_property
-    def comments(self) -> list[str]:
-        return self._layout.comments() if self._layout else xls_comments(self._data)
-
-    @cached_property
-    def _hidden_xls_rows(self) -> dict[str, frozenset[int]]:
-        return hidden_xls_rows(self._data)
-
-    def _sheet_layout(self, name: str) -> SheetLayout:
-        return self._layout.sheet(name) if self._layout else SheetLayout()
-
     def _sheet(self, name: str) -> python_calamine.CalamineSheet:
         if self._loaded is None or self._loaded.name != name:
             self._loaded = None
-            if isinstance(self._layout, XlsxLayout):
-                _check_cells(*self._layout.sheet(name).span)
+            if isinstance(self.layout, XlsxLayout):
+                _check_cells(*self.layout.sheet(name).span)
             with _explained_errors():
                 sheet = self._load_sheet(name)
             if sheet.end is not None:
@@ -255,8 +207,10 @@ def to_cell(value: object) -> str | Decimal:
             return str(value)
 
 
-def _open_layout(data: bytes) -> XlsxLayout | OdsLayout | None:
-    """Check a zipped workbook's size, and return its layout if it consists of XML."""
+def _open_layout(data: bytes) -> XlsxLayout | OdsLayout | XlsLayout:
+    """Return a workbook's layout, and check its uncompressed size."""
+    if not data.startswith(_ZIP):
+        return XlsLayout(data)
     parts = WorkbookParts(data)
     if parts.unzipped_size > IMPORT_UNZIPPED_BYTES_MAX:
         raise UnreadableFile(
@@ -267,7 +221,7 @@ def _open_layout(data: bytes) -> XlsxLayout | OdsLayout | None:
         return XlsxLayout(parts, workbook)
     if ODS_CONTENT in parts.paths:
         return OdsLayout(parts, IMPORT_WORKBOOK_ROWS_MAX)
-    return None
+    return XlsLayout(data)
 
 
 def _check_cells(rows: int, columns: int) -> None:

@@ -53,7 +53,7 @@ class XlsxLayout:
         if name not in self._sheets:
             if name not in self._paths:
                 raise UnreadableFile(DAMAGED)
-            reader = _SheetReader(self._styles)
+            reader = _SheetReader(self._styles, self._struck_strings)
             self._parts.parse(self._paths[name], reader.start, reader.add_text)
             self._sheets[name] = reader.finish()
         return self._sheets[name]
@@ -79,6 +79,24 @@ class XlsxLayout:
             sheet.get("name"): targets.get(sheet.get("id"), "")
             for sheet in self._parts.read_tree(self._workbook).iter("sheet")
         }
+
+    @cached_property
+    def _struck_strings(self) -> set[str]:
+        """The indexes of the shared strings of which any part is struck out."""
+        path = _resolve(self._folder, "sharedstrings.xml")
+        struck: set[str] = set()
+        index = -1
+
+        def start(name: str, attributes: dict[str, str]) -> None:
+            nonlocal index
+            if (tag := local_name(name)) == "si":
+                index += 1
+            elif tag == "strike" and attributes.get("val", "1") in _TRUE:
+                struck.add(str(index))
+
+        if path in self._parts.paths:
+            self._parts.parse(path, start)
+        return struck
 
     @cached_property
     def _styles(self) -> dict[str, _Style]:
@@ -112,14 +130,15 @@ class _SheetReader:
     directly follows the cell's start tag.
     """
 
-    def __init__(self, styles: dict[str, _Style]) -> None:
+    def __init__(self, styles: dict[str, _Style], struck_strings: set[str]) -> None:
         self._styles = styles
+        self._struck_strings = struck_strings
         self._layout = SheetLayout()
         self._last_row, self._last_column = 0, -1
         self._tag = ""
         self._row, self._is_hidden = 0, False
         self._column, self._style, self._type = -1, _PLAIN, "n"
-        self._lacks_result = False
+        self._lacks_result = self._is_run = False
 
     def start(self, name: str, attributes: dict[str, str]) -> None:
         previous = self._tag
@@ -132,8 +151,15 @@ class _SheetReader:
             self._enter_row(int(attributes.get("r", self._row + 1)))
         elif previous == "c" and tag in ("v", "is", "f"):
             self._start_content(is_formula=tag == "f")
+        elif tag in ("rPr", "font"):  # Only a conditional format has a font.
+            self._is_run = tag == "rPr"
+        elif tag == "strike" and self._is_run and attributes.get("val", "1") in _TRUE:
+            self._strike_cell()
 
     def add_text(self, text: str) -> None:
+        is_index = self._tag == "v" and self._type == "s"
+        if is_index and text.strip() in self._struck_strings:
+            self._strike_cell()
         if self._lacks_result and self._tag in ("v", "t") and text.strip():
             self._layout.uncalculated.pop()
             self._lacks_result = False
@@ -159,15 +185,17 @@ class _SheetReader:
         self._type = attributes.get("t", "n")
         self._lacks_result = False
         if self._style.is_struck:
-            self._layout.columns[self._column].struck_rows.append(self._row)
+            self._strike_cell()
+
+    def _strike_cell(self) -> None:
+        self._layout.columns[self._column].struck_rows.append(self._row)
 
     def _start_content(self, *, is_formula: bool) -> None:
         self._last_row = max(self._last_row, self._row)
         self._last_column = max(self._last_column, self._column)
         if self._style.number_format and self._type == "n":
             column = self._layout.columns[self._column]
-            column.formatted_rows.append(self._row)
-            column.formats.append(self._style.number_format)
+            column.add_format(self._row, self._style.number_format)
         if is_formula and self._type != "str":  # An empty result has the type str.
             self._layout.uncalculated.append((self._row, self._column))
             self._lacks_result = True

@@ -75,7 +75,7 @@ class TableReader:
 
     def __init__(self, sheet: Sheet, remarks: Remarks) -> None:
         self._sheet, self._remarks = sheet, remarks
-        self._hidden = sheet.hidden_rows() or frozenset()
+        self._hidden = sheet.hidden_rows()
         self._struck_rows = cache(sheet.struck_rows)
         self._units: dict[int, str] = {}
         self._titles: list[str] = []

@@ -139,7 +139,7 @@ class ReviewFile:
                 yield CommentRow(f"comment {cells.get('id', '')[:20]}", product, cells)
 
     def _read_sheet(self, sheet: Sheet) -> Iterator[CommentRow]:
-        hidden = sheet.hidden_rows() or frozenset()
+        hidden = sheet.hidden_rows()
         suffix = f" of {quoted(sheet.name)}" if sheet.name else ""
         table, above = None, []
         for number, _, cells in shown_rows(sheet):

@@ -205,7 +205,7 @@ def _read_sheet(sheet: Sheet, chosen: tuple[str, ...]) -> ShipmentReport | None:
         for parcel in _check_together(islice(found, SHIPMENT_ROWS_MAX + 1))
         for name in split_names(parcel.order)
     ]
-    hidden = sheet.hidden_rows() or ()
+    hidden = sheet.hidden_rows()
     for parcel in report.rows:
         if parcel.row in hidden and not parcel.reason:
             parcel.warning = "The row is hidden in the workbook."

@@ -225,7 +225,7 @@ def plan_upload(
 
 
 def _warn_of_hidden_rates(sheet: Sheet, rows: list[int]) -> Iterator[str]:
-    unseen = sheet.struck_rows(range(_RATE_COLUMNS)).union(sheet.hidden_rows() or ())
+    unseen = sheet.struck_rows(range(_RATE_COLUMNS)).union(sheet.hidden_rows())
     if found := sorted(unseen.intersection(rows)):
         yield (
             f"The sheet {quoted(sheet.name)} has hidden or struck-out rates, first in"

@@ -5,13 +5,14 @@ from __future__ import annotations
 import io
 import re
 import zipfile
+from pathlib import Path
 
 import pytest
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import read_sheets
 from cartnet.importer.rows.workbooks import NO_RESULT
-from cartnet.importer.uploads import discount_plan
+from cartnet.importer.uploads import discount_plan, review_plan, shipment_rows
 from cartnet.shop.settings.model import Settings
 from tests.importer.files import excel, libreoffice
 from tests.importer.uploads.layouts import (
@@ -159,6 +160,40 @@ def test_ods_cell_inherits_the_line_of_a_named_style(properties, struck):
     sheet = only_sheet(with_parts(data, {"styles.xml": named}))
 
     assert sheet.struck_rows([0]) == struck
+
+
+@pytest.mark.parametrize(("value", "struck"), [("1", {2, 3}), ("0", set())])
+def test_line_through_a_part_of_the_text(value, struck):
+    runs = f'<r><t>A</t></r><r><rPr><strike val="{value}"/></rPr><t>B</t></r>'
+    rows = (
+        '<row><c t="s"><v>0</v></c></row><row><c t="s"><v>1</v></c></row>'
+        f'<row><c t="inlineStr"><is>{runs}</is></c></row><row><c><v>1</v></c></row>'
+    )
+    rule = "<extLst><ext><dxf><font><strike/></font></dxf></ext></extLst></worksheet>"
+    strings = f"<sst><si><t>Code</t></si><si>{runs}</si></sst>"
+    data = with_parts(excel([], more=rows), {"xl/sharedStrings.xml": strings})
+
+    assert only_sheet(replaced(data, "</worksheet>", rule)).struck_rows([0]) == struck
+
+
+def test_hidden_and_struck_codes_of_an_xls_file_are_not_stored():
+    """LibreOffice saved it. One code is hidden, one struck out, and two partly so."""
+    data = Path(__file__).with_name("struck_codes.xls").read_bytes()
+
+    assert [each.code for each in plan_codes(data).discounts] == ["TEN"]
+
+
+def test_workbook_with_an_unknown_layout_is_refused(monkeypatch):
+    """Calamine reads some files that xlrd does not, such as those in .xlsb."""
+    data = Path(__file__).with_name("struck_codes.xls").read_bytes()
+    monkeypatch.setattr("xlrd.open_workbook", lambda **_: [][0])
+
+    for result in (
+        plan_codes(data),
+        review_plan.plan_upload(data, "UTC", 0),
+        shipment_rows.read_parcels(data),
+    ):
+        assert "save it as .xlsx" in str(result)
 
 
 def test_only_a_formula_without_a_result_is_an_error():
