@@ -14,7 +14,7 @@ from io import BytesIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, cast
 
-import uharfbuzz  # type: ignore[import-untyped]
+import uharfbuzz
 from fontTools.ttLib import TTFont
 from pymupdf_fonts import myfont
 
