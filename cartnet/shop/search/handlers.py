@@ -33,7 +33,7 @@ from cartnet.shop.search.results import (
     StockSummary,
     SuggestedAliases,
 )
-from cartnet.shop.search.updates import searched_text
+from cartnet.shop.search.updates import group_key, searched_text
 from cartnet.shop.settings.option_aliases import resolve_aliases
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.search.hits import Hits
+    from cartnet.shop.search.hits import Hit, Hits
     from cartnet.shop.search.schema import Index, Sql
 
 SEARCHES_RUNNING_MAX: Final = 4
@@ -174,15 +174,16 @@ class SearchHandlers(Listener):
     ) -> FoundOptions:
         """Return a search's options, as far as the limit on work allows."""
         find, names = self._option_cache.find, resolve_aliases(args.aliases).names
+        query = partial(self._query, context, may_lag=args.may_lag)
         found = FoundOptions(is_capped=True)
         try:
-            found, _ = await self._query(context, partial(find, args=args))
+            found, _ = await query(partial(find, args=args))
             # A rare option may be missing from the variants that were read first.
             for name in args.option_names if found.is_capped else ():
                 if all(names.key(name) != names.key(o.name) for o in found.values):
                     one = replace(args, option_names=(name,))
                     job = partial(find, args=one, having=names.group(name))
-                    rare, _ = await self._query(context, job)
+                    rare, _ = await query(job)
                     found = found._replace(values=found.values + rare.values)
         except ApiError as error:
             if error.code != "too_large":
@@ -228,15 +229,12 @@ class SearchHandlers(Listener):
         ids = [item for hit in hits for item in (hit.item, hit.pictured) if item]
         # A product can have many variants, so they are read from the catalogue only if
         # the index may be out of date.
-        doubtful = [
-            h.group for h in hits if not is_current and "variant_ids" in h.group
-        ]
-        ids += [item for group in doubtful for item in group["variant_ids"]]
+        doubtful = [h for h in hits if not is_current and "variant_ids" in h.group]
+        ids += [item for hit in doubtful for item in hit.group["variant_ids"]]
         items = await self._items(context, ids, hidden=args.all)
-        for group in doubtful:
-            group["variant_ids"] = tuple(i for i in group["variant_ids"] if i in items)
-            prices = (items[each].price for each in group["variant_ids"])
-            group["price_max"] = max(prices, default=None)
+        for hit in doubtful:
+            # A text can name one variant, and staff also see hidden ones.
+            _correct_group(hit, items, shows_cheapest=not (args.text or args.all))
         products = []
         length = sum(len(msgspec.json.encode(each)) for each in options.values)
         for hit in hits:
@@ -277,10 +275,10 @@ class SearchHandlers(Listener):
         return AtRevision(revision if is_current else -1, page)
 
     async def _with_pictures(
-        self, context: RequestContext, page: Categories
+        self, context: RequestContext[calls.ListCategoriesArgs], page: Categories
     ) -> Categories:
         job = partial(listings.picture_candidates, page=page)
-        candidates, _ = await self._query(context, job)
+        candidates, _ = await self._query(context, job, may_lag=context.args.may_lag)
         items = await self._items(context, [*chain(*candidates.values())])
         categories = []
         for each in page.categories:
@@ -305,6 +303,24 @@ class SearchHandlers(Listener):
         if is_current:
             return page
         return replace(page, ids=tuple(await self._items(context, list(page.ids))))
+
+
+def _correct_group(hit: Hit, items: dict[str, Item], *, shows_cheapest: bool) -> None:
+    """Update a hit from a lagging index with the current values of its variants.
+
+    :param shows_cheapest: Whether to choose again which variant represents the group.
+    """
+    known = (items[each] for each in hit.group["variant_ids"] if each in items)
+    variants = [each for each in known if group_key(each.group or "") == hit.cursor.key]
+    hit.group |= {
+        "variant_ids": tuple(each.id for each in variants),
+        "price_max": max((each.price for each in variants), default=None),
+        "group_stock": sum(each.stock for each in variants),
+    }
+    if shows_cheapest and variants:
+        hit.item = min(
+            variants, key=lambda each: (not each.stock, each.price, each.id != hit.item)
+        ).id
 
 
 def _public_text(item: str, tables: Tables) -> str:

@@ -99,6 +99,23 @@ class LaggingIndexTests(PagesTestCase):
         self.assertIn("Sale price €3.00", page.texts("li[@data-item]/p")[0])
         self.assertEqual(variants_on(page), ["M-Red", "S-Red"])
 
+    def test_a_related_product_has_the_price_of_its_cheapest_variant(self) -> None:
+        self.import_items(StagedItem("S-Red", "S", 3000, 1))
+
+        page = self.read_at_once("/items/cap")
+
+        self.assertEqual(page.texts("li[@data-item]/p")[0], "from €10.00")
+
+    def test_a_related_product_is_not_sold_out_while_a_variant_has_stock(self) -> None:
+        self.import_items(StagedItem("S-Red", "S", 1000, 0))
+
+        self.assertEqual(related_on(self.read_at_once("/items/cap")), ["M-Red"])
+
+    def test_a_related_product_loses_a_variant_that_moved(self) -> None:
+        self.import_items(StagedItem("M-Red", "M", 1, 1, group="Vest"))
+
+        self.assertEqual(related_on(self.read_at_once("/items/cap")), ["S-Red"])
+
     def test_a_page_from_the_older_index_is_not_kept(self) -> None:
         self.import_items(StagedItem("hat", "Hat", 900, 1, category="Men"))
         self.assertEqual(related_on(self.read_at_once(SHIRT)), ["cap"])
@@ -129,6 +146,16 @@ class LaggingIndexTests(PagesTestCase):
         self.import_items(StagedItem("hat", "Hat", 900, 1, category="Men"))
 
         self.assertIn("hat", self.read_after_waiting("/categories/Men").cards)
+
+    def test_may_lag_also_applies_to_options_and_pictures(self) -> None:
+        self.import_items(StagedItem("hat", "Hat", 900, 1, category="Men"))
+        started_at = self.console.clock.seconds()
+
+        found = self.call("find_items", may_lag=True, with_options=True)
+        listed = self.call("list_categories", may_lag=True, pictures=True)
+
+        self.assertTrue(found["option_values"] and listed["categories"])
+        self.assertEqual(self.console.clock.seconds(), started_at)
 
     def test_a_small_change_is_waited_for(self) -> None:
         self.put("hat", category="Men")
