@@ -16,13 +16,13 @@ import { showErrorIn, showReadErrorIn } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { attempt, attemptAsBusy } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
+import { revokeToken } from "../widgets/token_api.js";
 import {
   formatPermissions,
   PERMISSIONS,
   permissionFields,
   selectedPermissions,
 } from "./permissions.js";
-import { revokeToken } from "./token_api.js";
 import { TOKENS_LOADED } from "./token_notice.js";
 
 const REFRESH_MS = 10_000;

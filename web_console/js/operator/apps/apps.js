@@ -5,13 +5,13 @@ import { api } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { openDialog } from "../../lib/dialog.js";
 import { h, setChildren } from "../../lib/dom.js";
-import { revokeToken } from "../accounts/token_api.js";
 import { openReviewWarning } from "../orders/restore_review.js";
 import { showReadErrorIn } from "../widgets/error_notice.js";
 import { SelectField } from "../widgets/fields.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { Poller } from "../widgets/poller.js";
 import { section, table } from "../widgets/sections.js";
+import { revokeToken } from "../widgets/token_api.js";
 import { holdsField, nameApp, paymentsField, SCOPES } from "./app_fields.js";
 
 /** The Apps view. */
