@@ -7,6 +7,7 @@ from dataclasses import fields
 from pathlib import Path
 from typing import get_type_hints
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -351,6 +352,7 @@ class RejectedTests(SynchronousTestCase):
         )
         self.assert_rejected("[admin]\n[admin]\n", "[admin]", "line 2", "twice")
 
+    @pytest.mark.standard
     def test_long_lines_are_not_slow(self) -> None:
         """A megabyte of invalid input is rejected quickly, with a short message."""
         size = 1_000_000

@@ -35,7 +35,7 @@ from tests.replication.storage.doubles import sqlite
 from tests.tools.backup.stopped_shop import StoppedShop
 from tests.verification.offline.cluster_files import HASH
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 CARRIED = "were carried over"
 EMAIL = "ada@example.com"
@@ -98,6 +98,7 @@ def shop(tmp_path):
         yield shop
 
 
+@pytest.mark.standard
 def test_access_is_revoked_again_from_the_replaced_files(shop):
     shop.it(PutWebhook(None, None, OPERATOR, url="https://a.test", default_secret="s"))
     file = shop.back_up("shop.backup")
@@ -153,6 +154,7 @@ def test_promoted_packer_stays_a_packer(shop):
     assert ("ann", "packing") in shop.query("it0", "SELECT username, rights FROM staff")
 
 
+@pytest.mark.standard
 def test_customer_is_erased_again_from_a_later_backup(shop):
     shop.ship_orders_of_bob()
     file = shop.back_up("earlier.backup")

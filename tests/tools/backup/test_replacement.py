@@ -10,7 +10,7 @@ from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.errors import ToolError
 from tests.tools.backup.stopped_shop import StoppedShop
 
-pytestmark = pytest.mark.standard
+pytestmark = pytest.mark.full
 
 
 @pytest.fixture
@@ -38,6 +38,7 @@ def test_credentials_of_a_backup(shop, options, has_credentials):
     assert file.stat().st_mode & 0o777 == 0o600
 
 
+@pytest.mark.standard
 def test_later_order_is_dropped_only_on_request(shop):
     file = shop.back_up("shop.backup")
     order = shop.files.checkout("bob", "s2", None)
