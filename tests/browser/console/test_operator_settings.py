@@ -590,6 +590,7 @@ def test_every_setting_is_two_clicks_away(browsers: Browsers, shop: ShopHelper) 
         "(menu) => menu.indexPages().map(({ title, settings }) => [title, settings])"
     )
     on_pages = [name for _, names in pages for name in names]
+    on_pages.remove("contents")  # The legal pages' texts have a field, but no setting.
     # The switch of the outside provider stands for ``payment``, and the buttons that
     # open and close the shop for ``closed``.
     without_field = {"version", "awaits_opening", "payment", "closed"}
