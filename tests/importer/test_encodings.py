@@ -62,7 +62,6 @@ def test_western_text_is_read_with_a_warning(names):
 @pytest.mark.parametrize(
     ("encoding", "names", "telling"),
     [
-        ("cp1252", "Mug £5, Café table", "£5"),
         ("cp1252", "CASTAñAS ±", "CASTAñAS"),
         ("cp1252", "Théière", "Théière"),
         ("cp1254", "Çay bardağı, şık", "bardağı"),
@@ -195,14 +194,30 @@ def test_feed_with_a_false_declaration_is_guessed(declared):
     assert "Größe" in doubt.sample.words
 
 
-def test_misread_pound_sign_keeps_the_amounts_and_offers_windows_1252():
-    text = "SKU,Name,Price\r\nA-9672,Egg cup,£4.70\r\nA-0573,Jam jar,£7.50\r\n"
+@pytest.mark.parametrize(
+    ("title", "price"),
+    [("Price", "£4.70"), ("Price", "4.70 £"), ("Price (£)", "4.70")],
+)
+def test_pounds_are_not_imported_as_euros(title, price):
+    text = f"SKU,Name,{title}\r\nA-9672,Egg cup,{price}\r\nA-0573,Jam jar,{price}\r\n"
     data = text.encode("cp1252")
 
-    doubt, *_ = parse(data, currency="GBP").notices
+    error = parse(data, currency="EUR").file_error
 
-    assert [item.price for item in items(data)] == [470, 750]
-    assert (doubt.warning, doubt.options) == (True, {"encoding": "Windows-1252"})
+    assert "but the shop sells in EUR" in error.reason
+    assert parse(data, currency="GBP").file_error is None
+
+
+@pytest.mark.parametrize(
+    ("encoding", "names"),
+    [
+        ("cp1252", "Mug £5, Café table"),
+        ("cp1250", "Świeca biała (10 ZŁ), Żółty ręcznik, Ł. Nowak"),
+        ("mac-roman", "Crème brûlée £5, Théière à fleurs, Gâteau de Noël"),
+    ],
+)
+def test_only_a_real_pound_sign_affects_the_guess(encoding, names):
+    assert read_names(price_list(names, encoding)) == names
 
 
 @pytest.mark.parametrize("odd", ["Silk èpil", "It´s Tivùsat"])

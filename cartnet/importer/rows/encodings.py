@@ -47,8 +47,12 @@ _READ_AS: Final = {
 }
 """The codecs for some of chardet's answers. Browsers read these names like this too."""
 
-_POUND_SIGN: Final = re.compile(rb"\xa3[\d)]")
-"""Matches ``£5`` and ``(£)`` in Windows-1252, which chardet often misreads."""
+_POUND_SIGN: Final = re.compile(rb"(?<![A-Za-z\x80-\xff])\xa3 ?[\d),;\t\r\n]")
+"""Matches ``£5``, ``5 £;`` and ``(£)`` in Windows-1252, but not a word such as ``ZŁ``.
+
+chardet often takes the sign for a letter. The import would then miss that the prices
+are in a foreign currency.
+"""
 
 _DISPLAY_NAMES: Final = {
     "utf-16-le": "UTF-16",
@@ -219,7 +223,14 @@ def _guess_encodings(excerpt: bytes) -> list[str]:
         no_match_encoding=None,
     )
     names = filter(None, (guess["encoding"] for guess in guesses))
-    return [_READ_AS.get(name, name) for name in names]
+    fitting = [_READ_AS.get(name, name) for name in names]
+    if _POUND_SIGN.search(excerpt):
+        fitting.sort(key=_misreads_pound_sign)
+    return fitting
+
+
+def _misreads_pound_sign(codec: str) -> bool:
+    return not codec.startswith("utf") and b"\xa3".decode(codec, "replace") != "£"
 
 
 def _find_doubt(excerpt: bytes, codec: str, rivals: list[str]) -> EncodingDoubt | None:
@@ -232,8 +243,6 @@ def _find_doubt(excerpt: bytes, codec: str, rivals: list[str]) -> EncodingDoubt 
     words = [word for word in dict.fromkeys(_WORD.findall(text)) if not word.isascii()]
     if not words:
         return None
-    if "cp1252" in rivals and _POUND_SIGN.search(excerpt):
-        rivals = ["cp1252", *rivals]
     rival = next((r for r in rivals if excerpt.decode(r, "replace") != text), None)
     if rival:
         words.sort(key=lambda word: read_as(rival, word) == word)
