@@ -95,6 +95,9 @@ class Product(msgspec.Struct, frozen=True, omit_defaults=True):
 class ProductPage(msgspec.Struct, frozen=True):
     """As many of the requested rows as fit into one response.
 
+    During the first scan, a page has no rows, and its ``total`` promises one more. The
+    caller therefore asks again, as it does after any short page.
+
     :ivar products: The values for each row, by id. A category has none.
     :ivar version: The inventory's format version, which release 0.13.0 reads.
     """

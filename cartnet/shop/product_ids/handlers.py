@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
+from cartnet.replication.objects.group import version
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.product_ids import calls, queries
@@ -34,12 +36,16 @@ class ProductIdHandlers:
     async def _page_products(
         self, context: RequestContext[calls.PageProductsArgs]
     ) -> calls.ProductPage:
-        """Index the latest changes, finish the first scan, and return a page.
+        """Index the latest changes and the next part of a scan, and return a page.
 
-        If the first scan outlasts the request, the job continues it.
+        The first scan can outlast any deadline, so each call takes only one step of it.
         """
-        while step := await self._read(context, next_step):
+        if step := await self._read(context, next_step):
             await self._propose(step, context.deadline)
-            if (await self._read(context, scan_state)).is_complete:
-                break
-        return await self._read(context, partial(queries.page, args=context.args))
+        return await self._read(context, partial(_page_or_empty, args=context.args))
+
+
+def _page_or_empty(tables: Tables, args: calls.PageProductsArgs) -> calls.ProductPage:
+    if scan_state(tables).is_complete:
+        return queries.page(tables, args)
+    return calls.ProductPage(args.offset + 1, [], {}, version(tables))

@@ -50,8 +50,8 @@ def _skus_after(tables: Tables, after: str) -> tuple[str, ...]:
 
 
 def _due_step(tables: Tables) -> IndexProducts | None:
-    if scan_state(tables).revision is None:
-        return None
+    if not scan_state(tables).is_complete:
+        return None  # The waiting request runs the first scan.
     if connected_at(tables) is None:
         return IndexProducts(position=Position())
     return next_step(tables)

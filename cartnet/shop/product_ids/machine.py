@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from hashlib import sha256
+from itertools import batched
 from typing import Final
 
 import msgspec
@@ -13,7 +14,7 @@ from msgspec.structs import asdict, replace
 from cartnet.base.categories import category_paths, path_and_ancestors
 from cartnet.base.limits import ENTRIES_PER_SECOND_MAX
 from cartnet.replication.objects.group import to_wall_time, version
-from cartnet.replication.objects.tables import Tables
+from cartnet.replication.objects.tables import Tables, among
 from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.rules import (
@@ -36,6 +37,8 @@ from cartnet.shop.product_ids.tables import (
     ProductIdRow,
     ProductScanRow,
 )
+
+_IDS_PER_QUERY: Final = 512
 
 _IDS_PER_SECOND: Final = 10_000
 """A restore moves the log index to its time multiplied by ``ENTRIES_PER_SECOND_MAX``.
@@ -127,8 +130,10 @@ class _Update:
 
     def finish(self) -> None:
         """Update the affected groups and categories."""
-        for group in map(self._by_id, sorted(self._groups - {0})):
-            variants = variants_of(self._tables, group.id, 1)
+        groups = self._by_ids(self._groups - {0})
+        # All searches come first, because each one flushes the changes before it.
+        found = [variants_of(self._tables, group.id, 1) for group in groups]
+        for group, variants in zip(groups, found, strict=True):
             first = variants[0] if variants else replace(group, availability=REMOVED)
             new = replace(
                 group,
@@ -138,7 +143,7 @@ class _Update:
                 category_ids=first.category_ids,
             )
             self._store(group, new)
-        for row in [self._by_id(each) for each, added in self._counts.items() if added]:
+        for row in self._by_ids(each for each, added in self._counts.items() if added):
             count = row.product_count + self._counts[row.id]
             state = 0 if count else REMOVED
             self._tables.put(replace(row, product_count=count, availability=state))
@@ -168,8 +173,12 @@ class _Update:
             self._tables.add(row)
         return row
 
-    def _by_id(self, number: int) -> ProductIdRow:
-        return self._tables.select(ProductIdRow, "id = ?", number)[0]
+    def _by_ids(self, ids: Iterable[int]) -> list[ProductIdRow]:
+        rows = []
+        for batch in batched(sorted(ids), _IDS_PER_QUERY, strict=False):
+            condition, values = among("id", batch)
+            rows += self._tables.select(ProductIdRow, condition, *values)
+        return rows
 
 
 def _index(tables: Tables, index: int, now: int, command: IndexProducts) -> None:
@@ -186,9 +195,11 @@ def _index(tables: Tables, index: int, now: int, command: IndexProducts) -> None
     tables.load(ItemRow, skus)
     tables.load(ProductIdRow, [("item", sku) for sku in skus])
     view.description_rows(tables, skus)
-    for sku in skus:
-        if row := view.get(tables, sku):
-            update.index_item(row, is_changed=sku in changed)
+    rows = [row for sku in skus if (row := view.get(tables, sku))]
+    groups = sorted({row.item_group for row in rows if row.item_group})
+    tables.load(ProductIdRow, [("group", name) for name in groups])
+    for row in rows:
+        update.index_item(row, is_changed=row.item in changed)
     update.finish()
     if position := command.position:
         has_scanned = scan.is_complete or position.scanned_until is None

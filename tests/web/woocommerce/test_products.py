@@ -3,16 +3,44 @@
 from __future__ import annotations
 
 from datetime import datetime, timedelta
+from functools import partial
 
 import pytest
+from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.product_ids import job, queries
+from cartnet.shop.product_ids.commands import IndexProducts
 from cartnet.web.woocommerce import product_variations
 from cartnet.web.woocommerce.wire import AppRequest
+from tests.web.woocommerce.app_fixture import basic
 from tests.web.woocommerce.product_fixture import ProductTestCase
 
 pytestmark = pytest.mark.standard
+
+
+class SlowIndexTests(ProductTestCase):
+    def setUp(self):
+        propose = Dispatcher.propose
+
+        async def propose_slowly(dispatcher, command, deadline):
+            if isinstance(command, IndexProducts):
+                slow = deferLater(self.console.clock, 1)
+                await dispatcher.wait_until(deadline, slow, timed_out)
+            return await propose(dispatcher, command, deadline)
+
+        timed_out = partial(ApiError, "timeout", "The write timed out.")
+        self.patch(Dispatcher, "propose", propose_slowly)
+        self.patch(job, "STEP_ITEMS", 1)
+        super().setUp()
+
+    def test_first_list_may_take_longer_than_any_one_call(self):
+        app = self.console.connect(secure=True)
+        app.send("GET", "/wp-json/wc/v3/products", Authorization=basic(self.key))
+        self.console.clock.pump([1] * 20)
+        response = app.read_response()
+        assert (response.status, len(response.json)) == (200, 5)
 
 
 class ProductTests(ProductTestCase):
