@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from math import ceil
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
+from cartnet.base.timeouts import gather
 from cartnet.shop.orders.search.criteria import OrderPosition
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Coroutine, Sequence
 
 
 class Page(msgspec.Struct):
@@ -28,6 +30,35 @@ class _SortFields(msgspec.Struct):
 
 
 _SORT_FIELDS: Final = msgspec.json.Decoder(_SortFields)
+
+
+async def read_in_shares[S](
+    read: Callable[[S, int, str | None], Coroutine[Any, Any, Page]],
+    shards: Sequence[S],
+    limit: int,
+    before: str | None,
+) -> list[Page]:
+    """Read enough orders for one merged page, but not a whole page from each shard.
+
+    Each shard is asked for an equal share, and then for as many as are still missing.
+
+    :param read: Returns a shard's page, given its limit and its cursor.
+    """
+    share = ceil(limit / len(shards))
+    pages = await gather(read(shard, share, before) for shard in shards)
+    merged, last = merge_pages(pages, limit)
+    missing = limit - len(merged)
+    cursors = {page.next for page in pages if page.next and len(page.orders) == share}
+    if not missing or str(last) not in cursors:
+        return pages  # The page has enough orders or bytes, or it is the last one.
+
+    async def extend(shard: S, page: Page) -> Page:
+        if page.next not in cursors:
+            return page
+        more = await read(shard, missing, page.next)
+        return Page(page.orders + more.orders, more.next)
+
+    return await gather(map(extend, shards, pages, strict=True))
 
 
 def merge_pages(

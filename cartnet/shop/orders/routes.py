@@ -18,14 +18,14 @@ from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.orders import calls, packing, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
 from cartnet.shop.orders.fulfilment import UNKNOWN
-from cartnet.shop.orders.merged_pages import Page, merge_pages
+from cartnet.shop.orders.merged_pages import Page, merge_pages, read_in_shares
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.probe import is_response
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Sequence
 
     from twisted.logger import Logger
 
@@ -45,6 +45,9 @@ class _AboutOrder(Protocol):
 
 
 _PAGE: Final = msgspec.json.Decoder(Page)
+
+_SLOW_FILTERS: Final = {"text", "buyer", "exchange_problem", "user"}
+"""The filters with which a shard may need several attempts or an alias for one page."""
 
 _PACKER_ARGUMENTS: Final = {
     *("status", "delivery", "on_hold", "numbers", "shipping_method", "text", "exact"),
@@ -204,10 +207,16 @@ class OrderRoutes:
         filters = msgspec.to_builtins(context.args)
         if "user" in filters:
             filters["user"] = _canonical_or_unchanged(filters["user"])
-        find = self._find_if_up if filters.pop("partial", False) else _find_in
+        is_partial = filters.pop("partial", False)
+        find = self._find_if_up if is_partial else _find_in
         shards = await self._forwarder.shards.all(context.deadline)
         deadline = context.deadline
-        pages = await gather(find(shard, filters, deadline) for shard in shards)
+        pages: list[Page | None]
+        is_long = context.args.limit > calls.ORDERS_PER_PAGE_DEFAULT
+        if is_partial or not is_long or filters.keys() & _SLOW_FILTERS:
+            pages = await gather(find(shard, filters, deadline) for shard in shards)
+        else:
+            pages = [*await _find_in_shares(shards, filters, context)]
         if "user" in filters and not is_guest(filters["user"]):
             # On its other shards, an account's orders belong to its alias.
             up = [shard for shard, page in zip(shards, pages, strict=True) if page]
@@ -306,6 +315,18 @@ async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> P
     return _PAGE.decode(
         await send_raw(shard.call, search, resend=True, deadline=deadline)
     )
+
+
+async def _find_in_shares(
+    shards: Sequence[Client],
+    filters: dict[str, Any],
+    context: RequestContext[calls.FindOrders],
+) -> list[Page]:
+    async def read(shard: Client, limit: int, before: str | None) -> Page:
+        part = filters | {"limit": limit, "before": before}
+        return await _find_in(shard, part, context.deadline)
+
+    return await read_in_shares(read, shards, context.args.limit, context.args.before)
 
 
 async def _find_aliases(
