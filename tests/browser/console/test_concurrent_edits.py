@@ -145,6 +145,95 @@ def test_a_colleagues_tracking_number_is_kept(
     assert fetch_order(shop, order)["tracking"] == "123"
 
 
+def test_a_retry_does_not_ship_to_an_outdated_address(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    browsers.allow_error("ERR_FAILED")
+    order = place_order(shop)
+    page = open_order(browsers, shop, order)
+    modal = start(page, "Mark as shipped …", {})
+    page.route("**/mark", lose_request, times=1)
+    submit_in_vain(modal, "Mark as shipped", "did not respond")
+    moved = {"order": order["id"], "address": {**ADDRESS, "city": "Kiel"}}
+    shop.operator.call("correct_order", moved)
+
+    submit_in_vain(modal, "Mark as shipped", "changed elsewhere and has another addr")
+    assert fetch_order(shop, order).get("delivery") != "shipped"
+
+
+@pytest.mark.parametrize("tracking", ["", "123"])
+def test_a_retry_does_not_mistake_its_own_shipment_for_a_change(
+    browsers: Browsers, shop: ShopHelper, tracking: str
+) -> None:
+    browsers.allow_error("ERR_FAILED")
+    page = open_order(browsers, shop, place_order(shop))
+    modal = start(page, "Mark as shipped …", {"Tracking number": tracking})
+    page.route("**/mark", lose_response, times=1)
+    submit_in_vain(modal, "Mark as shipped", "did not respond")
+    confirm(modal, "Mark as shipped")
+
+
+def test_one_transfer_is_not_listed_twice_unnoticed(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    call = shop.operator.call
+
+    def listed() -> list[str]:
+        return [
+            each["reference"] for each in call("list_unmatched_payments")["payments"]
+        ]
+
+    browsers.allow_error("ERR_FAILED")
+    browsers.allow_error("409")
+    order = place_order(shop, paid=False)
+    own, total = {"order": order["id"]}, order["total"]
+    call("cancel_order", own)
+    paid = {"paid": {"by": "transfer"}, "expected_total": total}
+    copy = call("create_order", call("get_order_copy", own)["arguments"] | paid)
+    payment = {**own, "amount": total, "reference": "T1", "another_payment": True}
+    call("confirm_payment", payment)
+    call("move_payment", {**own, "to": copy["number"]})
+    page = open_order(browsers, shop, order)
+    modal = page.get_by_role("dialog")
+    click_action(page, "Record another payment")
+    field(modal, "Reference").fill("T2")
+    page.route("**/payment", lose_response, times=1)
+    submit_in_vain(modal, "Record payment", "did not respond")
+    confirm(modal, "Record payment")
+
+    click_action(page, "Record another payment")
+    field(modal, "Reference").fill("Transfer 2")
+    submit_in_vain(modal, "Record payment", "T2")
+    assert listed() == ["T2"]
+    field(modal, "Reference").fill("T2")
+    submit_in_vain(modal, "Record payment", "Enter another reference")
+    field(modal, "Reference").fill("T3")
+    confirm(modal, "Record payment")
+    assert listed() == ["T2", "T3"]
+
+
+def test_a_recount_does_not_undo_a_sale_unnoticed(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    item = shop.put_item(shop.unique_name("SOAP"), "Soap", stock=2)
+    page = open_page(browsers, shop, "new-order", 360)
+    page.get_by_label("Add a product").first.fill(item)
+    page.keyboard.press("Enter")
+    field(page, "Quantity").fill("3")
+    modal = start(page, "Recount", {})
+    field(modal, "Units in stock").fill("5")
+    sale = {"handed_over": True, "paid": {"by": "cash"}, "expected_total": 250}
+    shop.operator.call(
+        "create_order", {"lines": [{"item": item, "quantity": 1}], **sale}
+    )
+
+    submit_in_vain(modal, "Save stock", "from 2 to 1")
+    assert shop.stock(item) == 1
+    field(modal, "Units in stock").fill("4")
+    confirm(modal, "Save stock")
+    assert shop.stock(item) == 4
+
+
 def test_the_product_form_shows_the_values_that_it_would_replace(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

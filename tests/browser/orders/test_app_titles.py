@@ -6,6 +6,9 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, log_in, open_browsers
+from tests.browser.german_shop import confirm
+from tests.browser.operator_page import dialog
+from tests.browser.order_pages import click_action
 from tests.browser.shops import BERLIN, GERMANY, set_up
 from tests.system.clusters import temporary_cluster
 from tests.web.woocommerce.app_fixture import basic
@@ -32,9 +35,9 @@ def browsers(chromium, shop):
         yield browsers
 
 
-def test_the_history_shows_an_apps_title(browsers, shop):
-    app = {"name": "app", "title": "Бухгалтерия", "scope": "read_write"}
-    key = shop.operator.call("create_app_key", app)
+def open_changed_order(browsers, shop, app, status):
+    """Connect an app that sets a new order's status, and open that order as staff."""
+    key = shop.operator.call("create_app_key", {**app, "scope": "read_write"})
     entered = {
         "lines": [{"item": "LAMP", "quantity": 1}],
         "contact": {"name": "Robin Weber"},
@@ -47,7 +50,7 @@ def test_the_history_shows_an_apps_title(browsers, shop):
     response = page.request.put(
         f"/wp-json/wc/v3/orders/{order['number']}",
         headers={"Authorization": basic(key), **proxy},
-        data={"status": "completed"},
+        data={"status": status},
     )
     assert response.ok, response.text()
     user = shop.create_account()
@@ -55,5 +58,22 @@ def test_the_history_shows_an_apps_title(browsers, shop):
 
     log_in(page, user)
     page.goto(f"/operator#orders/{order['id']}")
+    return page
+
+
+def test_the_history_shows_an_apps_title(browsers, shop):
+    app = {"name": "app", "title": "Бухгалтерия"}
+    page = open_changed_order(browsers, shop, app, "completed")
 
     expect(page.locator(".changes bdi").first).to_have_text("Бухгалтерия")
+
+
+def test_a_hold_shows_its_apps_title(browsers, shop):
+    app = {"name": "app-2", "title": "Склад", "holds": True}
+    page = open_changed_order(browsers, shop, app, "on-hold")
+    notices = page.locator("#payment-notices")
+
+    expect(notices).to_contain_text("Put on hold by Склад")
+    click_action(page, "Release the hold of Склад")
+    confirm(dialog(page, "Склад"), "Release")
+    expect(notices).to_be_hidden()

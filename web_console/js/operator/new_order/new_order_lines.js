@@ -3,10 +3,11 @@
 
 import { QUANTITY_MAX, STOCK_MAX } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
-import { api } from "../../lib/api.js";
+import { ApiError, api } from "../../lib/api.js";
 import { h, icon, setText } from "../../lib/dom.js";
 import { formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
+import { getItem } from "../items/item_api.js";
 import {
   describeItem,
   findByText,
@@ -19,7 +20,7 @@ import { LineTexts } from "../personal_text/line_texts.js";
 import { combobox } from "../widgets/combobox.js";
 import { integerField, moneyField, reportEdit } from "../widgets/fields.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, beforeWrite } from "../widgets/requests.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 /** @typedef {Api.Item | Api.Product} Item */
@@ -183,6 +184,7 @@ function openRecount(/** @type {Item} */ item, /** @type {HTMLElement} */ contro
     fields: [integerField("stock", `Units ${stockWords(item)}`, options)],
     confirmLabel: "Save stock",
     send: async (body, { key }) => {
+      await rejectOutdatedCount(item, body.stock);
       await api("PATCH", `/inventory/${encodeURIComponent(item.id)}`, { body, key });
       item.stock = body.stock;
     },
@@ -191,4 +193,14 @@ function openRecount(/** @type {Item} */ item, /** @type {HTMLElement} */ contro
       control.dispatchEvent(new Event("recount", { bubbles: true }));
     },
   });
+}
+
+/** Throw a conflict, once, if saving a count would undo a change of the stock, such as a sale. */
+async function rejectOutdatedCount(/** @type {Item} */ item, /** @type {number} */ count) {
+  const { stock } = await beforeWrite(getItem(item.id));
+  if (stock === item.stock || stock === count) return;
+  const change = `from ${formatInteger(item.stock)} to ${formatInteger(stock)}`;
+  item.stock = stock;
+  const problem = `The stock has changed ${change} meanwhile. Check your number, and save again.`;
+  throw new ApiError("conflict", problem, { details: { field: "stock" } });
 }

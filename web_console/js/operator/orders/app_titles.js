@@ -26,3 +26,15 @@ export async function loadAppTitles({ changes, user }) {
 export function appTitleOf({ by, at }, titles = []) {
   return titles.find(({ name, since }) => name === by && since <= (at ?? 0))?.title;
 }
+
+/**
+ * Return the title of the app that holds an order, or else the holder's name.
+ *
+ * @param {Api.Order} order
+ * @param {string} holder
+ * @param {Api.AppTitle[]} [titles]
+ */
+export function holderName({ changes }, holder, titles) {
+  const held = changes?.findLast(({ what, by }) => what === "held" && by === holder);
+  return (held && appTitleOf(held, titles)) ?? holder;
+}

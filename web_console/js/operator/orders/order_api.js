@@ -116,8 +116,9 @@ export async function getOrder(id) {
  * @throws ApiError
  */
 export async function updateOrder(order, action, body, { key, isRetry = false, condition = {} }) {
-  // A retry would mistake its own effect for somebody else's change.
-  if (action !== "note" && !isRetry) await rejectOutdatedAction(order, action, body);
+  // A retry would mistake its own effect for somebody else's change. Only "mark" can recognise it.
+  const isChecked = isRetry ? action === "mark" : action !== "note";
+  if (isChecked) await rejectOutdatedAction(order, action, body, isRetry);
   const path = `/orders/${encodeURIComponent(order.id)}/${action}`;
   const result = await writeIf("POST", path, condition, { body, key }).catch((error) => {
     if (error.outcomeUnknown) unconfirmed.add(order);
@@ -128,14 +129,23 @@ export async function updateOrder(order, action, body, { key, isRetry = false, c
 }
 
 /** Throw a conflict if a change since the order was `shown` affects an action. */
-async function rejectOutdatedAction(shown, action, body) {
+async function rejectOutdatedAction(shown, action, body, isRetry) {
   const current = await beforeWrite(getOrder(shown.id));
+  if (isRetry && isMarked(current, body)) return;
   const change = describeChange(shown, current) ?? describeNewDetail(shown, current, action, body);
   if (change === null) return;
-  const message = unconfirmed.has(shown)
+  const isStillUnmarked = isRetry && current.delivery !== body.delivery;
+  const mayBeOwnChange = unconfirmed.has(shown) && !isStillUnmarked;
+  const message = mayBeOwnChange
     ? `This order ${change}, perhaps from your earlier attempt. This attempt was not applied.`
     : `This order was changed elsewhere and ${change}. Your change was not applied.`;
   throw new ApiError("conflict", message);
+}
+
+/** Return whether an order has the delivery status and the tracking number that "mark" sets. */
+function isMarked(order, { delivery, tracking }) {
+  const numbers = order.tracking_numbers ?? [order.tracking ?? ""];
+  return order.delivery === delivery && (tracking === undefined || numbers.includes(tracking));
 }
 
 /** Describe a changed detail that an action would replace or rely on, or return null. */

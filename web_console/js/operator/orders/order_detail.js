@@ -204,13 +204,15 @@ export class OrderDetail {
       ),
     );
     const notices = [
-      isPacker ? packerNotices(order, this.account) : paymentNotices(order, this.shop),
+      isPacker
+        ? packerNotices(order, this.account)
+        : paymentNotices(order, this.shop, this.appTitles),
       copiesNotice(order, this.original),
     ];
     setChildren(this.notices, warnings, problems, notices);
     this.notices.hidden = !this.notices.hasChildNodes();
     const focused = this.actions.contains(document.activeElement);
-    const { buttons, more } = mainSteps(order, this.account);
+    const { buttons, more } = mainSteps(order, this.account, this.appTitles);
     this.buttonSteps.show(buttons);
     this.menuSteps.show(more);
     if (focused && !this.actions.contains(document.activeElement)) this.#focusStep();

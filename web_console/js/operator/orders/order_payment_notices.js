@@ -5,14 +5,15 @@ import { formatIsoDate, formatMoney, plural } from "../../lib/format.js";
 import { isOverdue, isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { isOwnMethod } from "../../lib/own_method.js";
 import { warningNotice } from "../widgets/error_notice.js";
+import { holderName } from "./app_titles.js";
 import { doubtfulMatchNumber, mayNotBeOwed } from "./order_labels.js";
 import { holdsOf } from "./shipping_holds.js";
 
 /** Create the notices about an order's payment that staff must see before they act. */
-export function paymentNotices(order, shop) {
+export function paymentNotices(order, shop, appTitles) {
   const disputes = (order.disputes ?? []).filter(({ status }) => status !== "won");
   return [
-    holdNotice(order),
+    holdNotice(order, appTitles),
     delayNotice(order),
     refundingNotice(order),
     notOwedNotice(order),
@@ -54,8 +55,10 @@ function neutralNotice(title, text) {
   return h("div", { class: "notice" }, icon("info"), content);
 }
 
-function holdNotice(order) {
-  const holders = holdsOf(order).flatMap(({ kind, by }) => (kind === "holder" ? [by] : []));
+function holdNotice(order, appTitles) {
+  const holders = holdsOf(order).flatMap(({ kind, by }) =>
+    kind === "holder" ? [holderName(order, by, appTitles)] : [],
+  );
   return (
     holders.length > 0 &&
     warningNotice(

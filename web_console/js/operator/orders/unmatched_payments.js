@@ -7,7 +7,7 @@ import { formatMoney, isolateText } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { errorNotice } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
-import { attempt } from "../widgets/requests.js";
+import { attempt, beforeWrite } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
 import { orderName } from "./order_labels.js";
 
@@ -25,7 +25,21 @@ export async function listUnmatchedPayments(account) {
 
 /** Open the dialog that records a second payment for an order, as an unmatched payment. */
 export function openAnotherPaymentDialog(order, account) {
-  const send = async ({ reference }, { key }) => {
+  const listReferences = async () =>
+    (await listUnmatchedPayments(account))
+      .filter((each) => each.order === order.id)
+      .map((each) => each.reference);
+  const warnedOf = new Set();
+  const send = async ({ reference }, { key, isRetry }) => {
+    const recorded = await beforeWrite(listReferences());
+    if (recorded.includes(reference)) {
+      if (isRetry) return;
+      throw duplicateReferenceError();
+    }
+    if (recorded.some((each) => !warnedOf.has(each))) {
+      for (const each of recorded) warnedOf.add(each);
+      throw alreadyListedError(recorded);
+    }
     const body = { amount: order.total, reference, another_payment: true };
     try {
       await api("POST", `/orders/${encodeURIComponent(order.id)}/payment`, { body, key });
@@ -33,10 +47,7 @@ export function openAnotherPaymentDialog(order, account) {
       // The order refuses the payment, and the shop then records it as unmatched.
       if (error.code !== "conflict") throw error;
     }
-    const due = await listUnmatchedPayments(account);
-    if (due.some((each) => each.order === order.id && each.reference === reference)) return;
-    const problem = "A payment with this reference is already recorded. Enter another reference.";
-    throw new ApiError("conflict", problem, { details: { field: "reference" } });
+    if (!(await listReferences()).includes(reference)) throw duplicateReferenceError();
   };
   openFormDialog({
     title: `Record another payment for order ${orderName(order)}`,
@@ -56,6 +67,20 @@ export function openAnotherPaymentDialog(order, account) {
     send,
     done: () => toast("Payment recorded. It is listed above the orders until you refund it."),
   });
+}
+
+function duplicateReferenceError() {
+  const problem = "A payment with this reference is already recorded. Enter another reference.";
+  return new ApiError("conflict", problem, { details: { field: "reference" } });
+}
+
+function alreadyListedError(references) {
+  const names = references.map((each) => `“${isolateText(each)}”`).join(", ");
+  return new ApiError(
+    "conflict",
+    `“Unmatched payments” already lists ${names} for this order. If yours is the same money, ` +
+      "click “Cancel”. If it is a further payment, click “Record payment” again.",
+  );
 }
 
 function explain(payments) {

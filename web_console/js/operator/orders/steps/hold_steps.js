@@ -5,6 +5,7 @@ import { isolateText } from "../../../lib/format.js";
 import { getItems } from "../../items/item_api.js";
 import { openArrival, openRelease } from "../../preorders/arrival_dialog.js";
 import { openFormDialog } from "../../widgets/form_dialog.js";
+import { holderName } from "../app_titles.js";
 import { updateOrder } from "../order_api.js";
 import { awaitedLine } from "../order_labels.js";
 import { onSuccess } from "./step_forms.js";
@@ -37,10 +38,14 @@ async function openArrivalOrRelease(
 }
 
 /** Create the step that ends one hold, so that a hold that was added meanwhile remains. */
-export function releaseStep(/** @type {Api.Order} */ held, /** @type {string} */ holder) {
+export function releaseStep(
+  /** @type {Api.Order} */ held,
+  /** @type {string} */ holder,
+  /** @type {Api.AppTitle[]} */ appTitles,
+) {
   const preorder = awaitedLine(held, holder);
   const action = preorder ? "Stop waiting for" : "Release the hold of";
-  const name = preorder?.name ?? holder;
+  const name = preorder?.name ?? holderName(held, holder, appTitles);
   /** @type {Run} */
   const run = (order, done) =>
     openFormDialog({

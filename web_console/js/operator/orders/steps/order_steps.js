@@ -83,13 +83,15 @@ const COPY = {
 export function mainSteps(
   /** @type {Api.Order} */ order,
   /** @type {Options["account"]} */ account,
+  /** @type {Api.AppTitle[]} */ appTitles = [],
 ) {
   const [arrival, ...laterArrivals] = account.hasPermission("catalogue") ? arrivalSteps(order) : [];
   const awaited = bindSteps([...awaitedSteps(order), arrival], order, account);
   const isHeld = ["packed", "shipped"].includes(awaited[0]?.name) && problemHolds(order).length > 0;
   const needsChecking = isHeld || isDisputed(order) || doubtfulMatchNumber(order);
   if (awaited.length > 0 && !needsChecking) awaited[0].className = "primary";
-  const others = bindSteps([...laterArrivals, ...otherSteps(order)], order, account).filter(
+  const possible = [...laterArrivals, ...otherSteps(order, appTitles)];
+  const others = bindSteps(possible, order, account).filter(
     ({ name }) => !awaited.some((step) => step.name === name),
   );
   const likely = others.filter((step) => isLikelyStep(order, step));
@@ -123,11 +125,11 @@ function isLikelyStep(/** @type {Api.Order} */ order, /** @type {Step} */ { name
 }
 
 /** Return the definitions of the steps that are possible, but that the order does not wait for. */
-function otherSteps(/** @type {Api.Order} */ order) {
+function otherSteps(/** @type {Api.Order} */ order, /** @type {Api.AppTitle[]} */ appTitles) {
   const { status, delivery, payment } = order;
   const isPayable = Boolean(order.total) || awaitsLaterPayment(order);
   return [
-    ...(order.held_by ?? []).map((holder) => releaseStep(order, holder)),
+    ...(order.held_by ?? []).map((holder) => releaseStep(order, holder, appTitles)),
     mayShip(order) && delivery === "packed" && UNPACK,
     isShipped(order) && !isPickup(order) && TRACKING,
     PRINT,
