@@ -2,6 +2,7 @@
 
 Read in this order::
 
+    parts.py            splits an upload into parts that each fit in one request
     redirect_table.py   reads redirects from a CSV file or a workbook
     redirect_plan.py    compares uploaded redirects with the stored ones
     tax_places.py       reads the country, state and postcodes of a tax rate

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Iterable, Iterator
+from collections.abc import Awaitable, Iterable
 from itertools import chain
 from typing import Final, Protocol, TypeVar
 
-import msgspec
-
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import IMPORT_PART_BYTES_MAX, JSON_DELIMITERS_MAX
 from cartnet.importer.rows.text import one_line, shorten
+from cartnet.importer.uploads.parts import split_into_parts
 from cartnet.importer.uploads.review_plan import (
     PlannedReview,
     ReviewPlan,
@@ -31,7 +29,6 @@ from cartnet.shop.product_reviews.upload_calls import (
 )
 from cartnet.shop.product_reviews.upload_rules import TOO_MANY
 
-_PART_DELIMITERS_MAX: Final = JSON_DELIMITERS_MAX // 2
 _EXAMPLES_MAX: Final = 10
 _EXAMPLE_CHARACTERS_MAX: Final = 120
 _MISREAD_BEFORE: Final = (
@@ -79,7 +76,7 @@ async def select_new(shop: Shop, plan: ReviewPlan) -> list[UploadedReviewArgs]:
 
 async def store(shop: Shop, reviews: list[UploadedReviewArgs]) -> None:
     """Publish reviews, with as many calls as they need."""
-    for number, part in enumerate(_split(reviews)):
+    for number, part in enumerate(split_into_parts(reviews, REVIEWS_PER_CALL_MAX)):
         try:
             await shop.send(ADD_UPLOADED_REVIEWS(part))
         except ApiError as error:
@@ -95,7 +92,7 @@ async def _find_misread(shop: Shop, reviews: list[PlannedReview]) -> set[str]:
     # A row with only stars can equal the misreading of another row.
     old.difference_update(each.fingerprint for each in reviews)
     found: set[str] = set()
-    for part in _split(sorted(old)):
+    for part in split_into_parts(sorted(old), REVIEWS_PER_CALL_MAX):
         stored = await shop.send(CHECK_UPLOADED_REVIEWS(part))
         found.update(stored.fingerprints)
     return found
@@ -104,16 +101,29 @@ async def _find_misread(shop: Shop, reviews: list[PlannedReview]) -> set[str]:
 async def _match_products(
     shop: Shop, plan: ReviewPlan
 ) -> dict[OldProduct, MatchedProduct]:
-    found: dict[ProductKey, MatchedProduct | None] = {}
-    for keys in _split(dict.fromkeys(chain.from_iterable(plan.keys.values()))):
-        response = await shop.send(MATCH_REVIEWED_PRODUCTS(keys))
-        found.update(zip(keys, response.products, strict=True))
+    """Return each product's first visible match, or else its first hidden one."""
+    lists = list(filter(None, plan.keys.values()))
+    found = await _look_up(shop, (keys[0] for keys in lists))
+    # The best key usually settles it, and each further one costs a search.
+    visible = {key for key, match in found.items() if match and not match.hidden}
+    further = (keys[1:] for keys in lists if keys[0] not in visible)
+    found |= await _look_up(shop, chain.from_iterable(further))
     products = {}
     for product, own_keys in plan.keys.items():
         # An import hides an item that it has replaced by variants.
         if matches := list(filter(None, map(found.get, own_keys))):
             products[product] = min(matches, key=lambda each: each.hidden)
     return products
+
+
+async def _look_up(
+    shop: Shop, keys: Iterable[ProductKey]
+) -> dict[ProductKey, MatchedProduct | None]:
+    found: dict[ProductKey, MatchedProduct | None] = {}
+    for part in split_into_parts(dict.fromkeys(keys), REVIEWS_PER_CALL_MAX):
+        response = await shop.send(MATCH_REVIEWED_PRODUCTS(part))
+        found.update(zip(part, response.products, strict=True))
+    return found
 
 
 def _to_arguments(review: PlannedReview, product: MatchedProduct) -> UploadedReviewArgs:
@@ -133,23 +143,3 @@ def _to_example(review: PlannedReview, product: MatchedProduct) -> ExampleReview
     return ExampleReview(
         product.name, review.rating, review.created_at, review.name, text
     )
-
-
-def _split[T](values: Iterable[T]) -> Iterator[tuple[T, ...]]:
-    """Split reviews, keys or fingerprints into parts that each fit in one request."""
-    part: list[T] = []
-    length = delimiters = 0
-    for each in values:
-        encoded = msgspec.json.encode(each) + b","
-        marks = sum(map(encoded.count, b'",[]{}'))
-        if part and (
-            len(part) == REVIEWS_PER_CALL_MAX
-            or length + len(encoded) > IMPORT_PART_BYTES_MAX
-            or delimiters + marks > _PART_DELIMITERS_MAX
-        ):
-            yield tuple(part)
-            part, length, delimiters = [], 0, 0
-        part.append(each)
-        length, delimiters = length + len(encoded), delimiters + marks
-    if part:
-        yield tuple(part)

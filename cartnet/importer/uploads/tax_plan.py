@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from decimal import Decimal
 from io import BytesIO
+from itertools import batched
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
@@ -17,6 +18,7 @@ from cartnet.importer.rows.sheets import Sheet, read_sheets
 from cartnet.importer.rows.shown_cells import shown_rows
 from cartnet.importer.rows.text import quoted
 from cartnet.importer.uploads.discount_notices import quote
+from cartnet.importer.uploads.parts import split_into_parts
 from cartnet.importer.uploads.tax_notices import list_notices
 from cartnet.importer.uploads.tax_rows import (
     RateRow,
@@ -45,9 +47,6 @@ TAX_ERRORS_SHOWN_MAX: Final = 100
 
 _EXAMPLES: Final = 5
 _RATE_COLUMNS: Final = 10  # As in WooCommerce's files.
-
-_PART_RATES_MAX: Final = 36
-"""This many rates fit in one request, whatever their names are."""
 
 _STATE_PERCENT_MIN: Final = Decimal("2.9")
 """The lowest sales tax of a US state that has one, which is Colorado's."""
@@ -234,14 +233,10 @@ def _warn_of_hidden_rates(sheet: Sheet, rows: list[int]) -> Iterator[str]:
 
 
 def _split(postcodes: _Postcodes) -> Iterator[tuple[PostcodeRateArgs, ...]]:
-    part: list[PostcodeRateArgs] = []
-    room = step = TAX_TABLE_STEP_ROWS_MAX
-    for rate, codes in postcodes.items():
-        for start in range(0, len(codes), step):
-            some = tuple(codes[start : start + step])
-            if len(some) > room or len(part) == _PART_RATES_MAX:
-                yield tuple(part)
-                part, room = [], step
-            part.append(replace(rate, postcodes=some))
-            room -= len(some)
-    yield tuple(part)
+    step = TAX_TABLE_STEP_ROWS_MAX
+    rates = (
+        replace(rate, postcodes=some)
+        for rate, codes in postcodes.items()
+        for some in batched(codes, step, strict=False)
+    )
+    return split_into_parts(rates, step, lambda rate: len(rate.postcodes))

@@ -121,6 +121,8 @@ class StoredReviews(msgspec.Struct, frozen=True):
 
 
 def _match_products(tables: Tables, args: MatchProductsArgs) -> MatchedProducts:
+    # Cache the items together, or each would cost a query.
+    view.get_many(tables, [key.value for key in args.keys if key.kind == "id"])
     items = (_find_item(tables, key) for key in args.keys)
     return MatchedProducts(
         tuple(

@@ -9,7 +9,13 @@ from urllib.parse import unquote
 from cartnet.shop.catalogue import view
 from cartnet.shop.pages.tables import PageRow
 from cartnet.shop.redirects.lookup import find_item, find_other_variant, find_row
-from cartnet.shop.redirects.paths import handles_in, path_of
+from cartnet.shop.redirects.paths import (
+    handles_in,
+    item_id_in,
+    matching_digests,
+    path_of,
+)
+from cartnet.shop.redirects.tables import RedirectRow
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -21,12 +27,17 @@ _ITEM_OR_PAGE: Final = re.compile("/(items|pages)/([^/]+)")
 
 def find_missing(tables: Tables, targets: Sequence[str]) -> tuple[str, ...]:
     """Return the targets that name a missing or hidden product, or a missing page."""
-    return tuple(each for each in dict.fromkeys(targets) if _is_missing(tables, each))
+    distinct = dict.fromkeys(targets)
+    # Cache the items together, or each would cost a query.
+    view.get_many(tables, list(filter(None, map(item_id_in, distinct))))
+    return tuple(each for each in distinct if _is_missing(tables, each))
 
 
 def find_dead_ends(tables: Tables, targets: Sequence[str]) -> tuple[str, ...]:
     """Return the missing targets from which no stored redirect leads elsewhere."""
-    rows = {each: find_row(tables, each) for each in find_missing(tables, targets)}
+    missing = find_missing(tables, targets)
+    tables.load(RedirectRow, [d for each in missing for d in matching_digests(each)])
+    rows = {each: find_row(tables, each) for each in missing}
     return tuple(each for each, row in rows.items() if not row or row.target == each)
 
 

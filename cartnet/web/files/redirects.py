@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from cartnet.base.categories import parse_category_url
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import IMPORT_PART_BYTES_MAX
+from cartnet.importer.uploads.parts import split_into_parts
 from cartnet.shop.redirects.calls import (
     CHECK_REDIRECT_TARGETS,
     LIST_REDIRECTS,
@@ -28,7 +28,7 @@ from cartnet.web.http.requests import header, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
+    from collections.abc import Iterator, Mapping
 
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
@@ -103,8 +103,8 @@ class RedirectFileHandlers:
         # The redirects may be stored, so the upload succeeds even if the inventory
         # cannot check them.
         with suppress(ApiError):
-            for part in _split(targets):
-                check = CHECK_REDIRECT_TARGETS(targets=tuple(part))
+            for part in split_into_parts(targets, REDIRECTS_PER_CALL_MAX):
+                check = CHECK_REDIRECT_TARGETS(targets=part)
                 missing.update((await shop.send(check)).missing)
             known = await list_categories(shop.send)
             lists = _missing_lists(targets, set(known))
@@ -121,7 +121,7 @@ class RedirectFileHandlers:
 
 
 async def _store(shop: ShopClient, changes: list[Redirect]) -> None:
-    for number, part in enumerate(_split(changes)):
+    for number, part in enumerate(split_into_parts(changes, REDIRECTS_PER_CALL_MAX)):
         redirects = tuple(RedirectArgs(each.source, each.target) for each in part)
         try:
             await shop.send_raw(PUT_REDIRECTS(redirects=redirects))
@@ -139,18 +139,3 @@ def _missing_lists(targets: list[str], categories: set[str]) -> Iterator[str]:
         path, listing = parse_category_url(target)[0], match_listing(target)
         if (path and path not in categories) or (listing and not index.find(listing)):
             yield target
-
-
-def _split[T](values: Sequence[T]) -> Iterator[list[T]]:
-    """Split redirects or their targets into lists that each fit in one request."""
-    part: list[T] = []
-    length = 0
-    for each in values:
-        size = len(msgspec.json.encode(each)) + 1
-        if len(part) == REDIRECTS_PER_CALL_MAX or length + size > IMPORT_PART_BYTES_MAX:
-            yield part
-            part, length = [], 0
-        part.append(each)
-        length += size
-    if part:
-        yield part

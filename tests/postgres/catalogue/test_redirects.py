@@ -10,6 +10,8 @@ from cartnet.shop.catalogue.commands import PutItem, RemoveItem, RenameCategory
 from cartnet.shop.redirects.former_categories import read_history
 from cartnet.shop.redirects.lookup import find_target
 from cartnet.shop.redirects.results import CategoryHistory, RedirectTarget
+from cartnet.shop.redirects.targets import find_dead_ends
+from tests.postgres.shop import record_round_trips
 from tests.postgres.two_processes import TwoProcessTestCase
 from tests.shop.redirects.handles import put
 
@@ -44,3 +46,15 @@ class RedirectTests(TwoProcessTestCase):
         history = await self.inventory.read(read_history)
 
         self.assertEqual(history, CategoryHistory({"Men": "Gents"}, ("Pots",)))
+
+    async def test_targets_are_checked_together(self) -> None:
+        await self.prepare()
+        await self.inventory.propose(put({"/items/moved": "/"}))
+        unknown = tuple(f"/items/x{n}" for n in range(50))
+        targets = ("/items/s", "/items/moved", *unknown)
+
+        with record_round_trips() as batches:
+            found = await self.inventory.read(partial(find_dead_ends, targets=targets))
+
+        self.assertEqual(found, unknown)
+        self.assertLess(len(batches), 20)

@@ -11,12 +11,18 @@ import pytest
 
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.product_reviews import queries, upload_rules
+from cartnet.shop.product_reviews.upload_calls import (
+    MATCH_REVIEWED_PRODUCTS,
+    MatchProductsArgs,
+    ProductKey,
+)
 from cartnet.shop.product_reviews.upload_rules import (
     AddUploadedReviews,
     RemoveUploadedReviews,
     UploadedReview,
 )
 from tests.importer.uploads.review_cases import CASES, check_case, open_shop
+from tests.postgres.shop import record_round_trips
 from tests.postgres.two_processes import TwoProcessTestCase, concurrently
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX
@@ -89,3 +95,16 @@ class ReviewUploadTests(TwoProcessTestCase):
         found = await self.inventory.read(lambda t: queries.get_ratings(t, ["hat"]))
         self.assertEqual(found.ratings["hat"].count, 1)
         self.assertEqual(await self.inventory.read(upload_rules.count_uploaded), 1)
+
+    async def test_ids_are_matched_together(self) -> None:
+        await self.open()
+        await self.inventory.propose(PutItem(None, None, "7", "Hat", 900, 9))
+        args = MatchProductsArgs(tuple(ProductKey("id", str(n)) for n in range(50)))
+
+        with record_round_trips() as batches:
+            found = await self.inventory.read(
+                lambda tables: MATCH_REVIEWED_PRODUCTS.query(tables, args)
+            )
+
+        self.assertEqual([each.item for each in found.products if each], ["7"])
+        self.assertLess(len(batches), 20)
