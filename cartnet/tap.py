@@ -37,12 +37,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NoReturn, override
+from typing import TYPE_CHECKING, NoReturn, override
 
 from twisted.application.service import IService, MultiService
 from twisted.python import usage
 
 from cartnet import __version__
+from cartnet.base.limits import GC_THRESHOLD_OBJECTS
 from cartnet.base.logs.terminal import (
     escape_unencodable_output,
     exit_with_error,
@@ -58,11 +59,6 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.config.placement import ProcessPlan
     from cartnet.replication.cluster.topology import Group
-
-GC_THRESHOLD_OBJECTS: Final = 20_000
-"""The garbage collector's threshold: the net number of allocations that triggers a
-collection.
-"""
 
 
 class Options(usage.Options):

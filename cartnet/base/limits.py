@@ -349,6 +349,11 @@ OBJECTS_CACHED_MAX: Final = 400_000
 cache is cleared when it grows beyond this.
 """
 
+GC_THRESHOLD_OBJECTS: Final = 20_000
+"""The garbage collector's threshold: the net number of allocations that triggers a
+collection.
+"""
+
 STARTUP_SCRUB_BYTES_MAX: Final = 8 * 1024 * 1024
 """A database file up to this size is checked for damage before the replica starts,
 which takes a fraction of a second. A larger one is checked later, in the background.

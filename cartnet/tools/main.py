@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import gc
 import os
 import sys
 from collections.abc import Sequence
@@ -12,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from cartnet import __version__
+from cartnet.base.limits import GC_THRESHOLD_OBJECTS
 from cartnet.base.logs.terminal import escape_unencodable_output
 from cartnet.config.configuration import Configuration, load
 from cartnet.config.sections import ConfigurationError
@@ -63,6 +65,8 @@ def make_parser() -> argparse.ArgumentParser:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a subcommand and return its exit status."""
+    if arguments is None:  # Otherwise, the process belongs to the caller.
+        gc.set_threshold(GC_THRESHOLD_OBJECTS)
     escape_unencodable_output()
     parsed = make_parser().parse_args(arguments)
     try:

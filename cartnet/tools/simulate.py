@@ -19,8 +19,8 @@ from signal import SIG_IGN, SIGINT, signal
 from threading import Thread
 from typing import TYPE_CHECKING, Final, TextIO
 
+from cartnet.base.limits import GC_THRESHOLD_OBJECTS
 from cartnet.ops.errors import INTERRUPTED, ToolError
-from cartnet.tap import GC_THRESHOLD_OBJECTS
 from cartnet.verification.simulator.options import SimulationOptions, draw, draw_quick
 from cartnet.verification.simulator.release import load
 from cartnet.verification.simulator.run import RunResult, Simulation
