@@ -21,12 +21,11 @@ from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Iterable, Iterator
-    from contextlib import AbstractContextManager
 
     from cartnet.replication.cluster.topology import Topology
     from cartnet.replication.objects.layout import Row, Table
 
-_TYPES: Final = {"TEXT": "text", "BIGINT": "int8"}
+_FETCH_ROWS: Final = 2_000
 
 
 class DatabaseUnusable(Exception):
@@ -156,20 +155,20 @@ class GroupTables:
         """Yield all rows of a table, in no particular order."""
         names = [each.name for each in table.columns]
         query = backlog.select_drained(self._name, table.name, names)
-        with self._copy(f"({query}) TO STDOUT") as copy:
-            copy.set_types([_TYPES[each.type] for each in table.columns])
-            yield from copy.rows()
+        # psycopg converts a cursor's rows in bulk, but those of COPY one by one.
+        with self._connection.cursor(f"{self._name}.{table.name}") as cursor:
+            cursor.execute(query.encode())
+            while rows := cursor.fetchmany(_FETCH_ROWS):
+                yield from rows
 
     def write(self, table: Table, rows: Iterable[Row]) -> None:
         """Replace the contents of a table with ``rows``."""
         self._connection.execute(f'DELETE FROM "{self._name}".{table.name}'.encode())
         names = ", ".join(each.name for each in table.columns)
-        with self._copy(f'"{self._name}".{table.name} ({names}) FROM STDIN') as copy:
+        statement = f'COPY "{self._name}".{table.name} ({names}) FROM STDIN'
+        with self._connection.cursor().copy(statement.encode()) as copy:
             for row in rows:
                 copy.write_row(row)
-
-    def _copy(self, arguments: str) -> AbstractContextManager[psycopg.Copy]:
-        return self._connection.cursor().copy(f"COPY {arguments}".encode())
 
 
 def _fetch_int(connection: psycopg.Connection[Any], query: str) -> int:

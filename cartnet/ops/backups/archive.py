@@ -125,17 +125,12 @@ class BackupWriter:
         kept: Rows = []
         for table, rows in part:
             self.coverage.add_rows(table, rows)
-            row_hash = digest.hasher(table)
-            kept_rows = []
-            for row in rows:
-                hashed = row_hash(tuple(row))
-                self._received_digest += hashed
-                redacted = self._redact(table, row, kind)
-                if redacted is not None:
-                    kept_rows.append(redacted)
-                    self._written_digest += (
-                        hashed if redacted is row else row_hash(tuple(redacted))
-                    )
+            kept_rows = self._redact(table, rows, kind)
+            received = digest.sum_hashes(table, rows)
+            self._received_digest += received
+            self._written_digest += (
+                received if kept_rows is rows else digest.sum_hashes(table, kept_rows)
+            )
             self._row_count += len(kept_rows)
             kept.append((table, kept_rows))
         self._file_count += 1
@@ -201,15 +196,15 @@ class BackupWriter:
                 self._shared.file(self._added_pictures.pop()).unlink(missing_ok=True)
         self._pictures.add(name)
 
-    def _redact(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
-        """Return the row with its secrets removed, or None to omit the whole row."""
+    def _redact(self, table: str, rows: list[list[Any]], kind: Kind) -> list[list[Any]]:
+        """Return the rows to keep, with their secrets removed."""
         if table in self._excluded:
-            return None
+            return []
         if self._credentials or table not in _CREDENTIAL_TABLES:
-            return row
+            return rows
         if table != "accounts" or kind == "inventory":
-            return None  # A new operator password is generated after a restore.
-        return [row[0], "", *row[2:]]
+            return []  # A new operator password is generated after a restore.
+        return [[row[0], "", *row[2:]] for row in rows]
 
     def finish(self, cluster: str, made_at: int) -> Contents:
         """Write the table of contents, without which the backup is invalid."""
@@ -271,8 +266,7 @@ class BackupReader:
         total = 0
         for name in group.files:
             for table, rows in self._read(name, Rows):
-                row_hash = digest.hasher(table)
-                total += sum(row_hash(tuple(row)) for row in rows)
+                total += digest.sum_hashes(table, rows)
                 yield table, rows
         if digest.to_hex(total) != group.digest:
             raise self._damaged(group.name)

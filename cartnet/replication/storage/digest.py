@@ -12,9 +12,9 @@ finds them by recomputing the digest from all rows.
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base import versions
 from cartnet.replication.objects.layout import HASH_BYTES, TABLES, hash_row
@@ -61,6 +61,12 @@ def hasher(table: str) -> Callable[[Row], int]:
     """Return the function that hashes the rows of ``table``."""
     known = TABLES.get(table)
     return known.hash if known is not None else lambda row: hash_row((table, *row))
+
+
+def sum_hashes(table: str, rows: Iterable[Sequence[Any]]) -> int:
+    """Return the amount that some rows of ``table`` add to the digest."""
+    known, tuples = TABLES.get(table), map(tuple, rows)
+    return sum(map(hasher(table), tuples)) if known is None else known.digest(tuples)
 
 
 def row_hash(row: Row) -> int:
@@ -235,10 +241,9 @@ def recompute(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
     """
     total = 0
     for table in machine_tables(cursor):
-        row_hash = hasher(table)
         for chunk in chunks(cursor, table):
             check()
-            total += sum(map(row_hash, chunk))
+            total += sum_hashes(table, chunk)
     return to_hex(total)
 
 

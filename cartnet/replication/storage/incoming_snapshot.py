@@ -64,7 +64,7 @@ class IncomingSnapshot:
         try:
             if self._total is not None:
                 self._total += sum(
-                    sum(map(digest.hasher(table), table_rows))
+                    digest.sum_hashes(table, table_rows)
                     for table, table_rows in _decode(rows)
                 )
         except msgspec.MsgspecError, UnicodeEncodeError:
