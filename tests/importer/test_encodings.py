@@ -196,7 +196,12 @@ def test_feed_with_a_false_declaration_is_guessed(declared):
 
 @pytest.mark.parametrize(
     ("title", "price"),
-    [("Price", "£4.70"), ("Price", "4.70 £"), ("Price (£)", "4.70")],
+    [
+        ("Price", "£4.70"),
+        ("Price", "4.70 £"),
+        ("Price", '"4.70 £"'),
+        ("Price (£)", "4.70"),
+    ],
 )
 def test_pounds_are_not_imported_as_euros(title, price):
     text = f"SKU,Name,{title}\r\nA-9672,Egg cup,{price}\r\nA-0573,Jam jar,{price}\r\n"
@@ -214,6 +219,8 @@ def test_pounds_are_not_imported_as_euros(title, price):
         ("cp1252", "Mug £5, Café table"),
         ("cp1250", "Świeca biała (10 ZŁ), Żółty ręcznik, Ł. Nowak"),
         ("mac-roman", "Crème brûlée £5, Théière à fleurs, Gâteau de Noël"),
+        ("cp866", "Чай чёрный 100 г, Кофе молотый 250 г, Шоколад молочный 90г"),
+        ("cp737", "Καλώδιο ρεύματος 5 μ, Σχοινί λευκό 10 μ, Ταινία μονωτική 20μ"),
     ],
 )
 def test_only_a_real_pound_sign_affects_the_guess(encoding, names):

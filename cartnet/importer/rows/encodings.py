@@ -47,12 +47,18 @@ _READ_AS: Final = {
 }
 """The codecs for some of chardet's answers. Browsers read these names like this too."""
 
-_POUND_SIGN: Final = re.compile(rb"(?<![A-Za-z\x80-\xff])\xa3 ?[\d),;\t\r\n]")
+_POUND_SIGN: Final = re.compile(rb'(?<![A-Za-z\x80-\xff])\xa3 ?[\d),;"\t\r\n]')
 """Matches ``£5``, ``5 £;`` and ``(£)`` in Windows-1252, but not a word such as ``ZŁ``.
 
 chardet often takes the sign for a letter. The import would then miss that the prices
 are in a foreign currency.
 """
+
+_UNIT_AT_POUND_SIGN: Final = ("cp737", "cp866")
+"""The codecs in which the byte of ``£`` is a unit: Greek metres, and Russian grams."""
+
+_NON_LATIN_WORD: Final = re.compile(rb"(?:([\x80-\xff])(?!\1)){4}")
+"""Matches four letters of another alphabet, but not a row of dashes or spaces."""
 
 _DISPLAY_NAMES: Final = {
     "utf-16-le": "UTF-16",
@@ -224,9 +230,15 @@ def _guess_encodings(excerpt: bytes) -> list[str]:
     )
     names = filter(None, (guess["encoding"] for guess in guesses))
     fitting = [_READ_AS.get(name, name) for name in names]
-    if _POUND_SIGN.search(excerpt):
+    if fitting and _has_pound_sign(excerpt, fitting[0]):
         fitting.sort(key=_misreads_pound_sign)
     return fitting
+
+
+def _has_pound_sign(excerpt: bytes, likeliest: str) -> bool:
+    if likeliest in _UNIT_AT_POUND_SIGN and _NON_LATIN_WORD.search(excerpt):
+        return False
+    return bool(_POUND_SIGN.search(excerpt))
 
 
 def _misreads_pound_sign(codec: str) -> bool:
