@@ -10,7 +10,12 @@ from tests.browser.settings_page import click
 from tests.web.woocommerce.app_fixture import basic
 
 
+def list_names(shop):
+    return [app["name"] for app in shop.operator.call("list_apps")["apps"]]
+
+
 def test_connect_and_disconnect(browsers, shop):
+    others = list_names(shop)
     page = open_page(browsers, shop, "apps")
     for name in ("Buro-ERP", "Buro-ERP-2"):
         click(page, "Connect an app …")
@@ -28,10 +33,11 @@ def test_connect_and_disconnect(browsers, shop):
         click(page, f"Disconnect {name}")
         click(dialog(page, "Disconnect"), "Disconnect")
         expect(page.get_by_role("rowheader", name=name)).to_have_count(0)
-    assert shop.operator.call("list_apps")["apps"] == []
+    assert list_names(shop) == others
 
 
 def test_approval(browsers, shop):
+    others = list_names(shop)
     browsers.allow_error("status of 409")
     page = open_page(browsers, shop, "apps")
     back = urljoin(page.url, "/robots.txt?from=app")
@@ -54,7 +60,7 @@ def test_approval(browsers, shop):
     expect(page.locator("#view")).to_contain_text("calls itself “<b>Labels”")
     click(page, "Approve")
     expect(page.locator("#view")).to_contain_text("its address is private")
-    assert shop.operator.call("list_apps")["apps"] == []
+    assert list_names(shop) == others
     click(page, "Deny")
     expect(page).to_have_url(f"{back}&success=0&user_id=7")
 
