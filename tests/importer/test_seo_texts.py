@@ -85,6 +85,7 @@ def test_the_first_filled_cell_of_both_plugins_is_read() -> None:
         ("%%title%%, 100%%%sep%%clay", "Mug, 100% - clay"),
         ("100% wool, 5% off - today", "100% wool, 5% off - today"),
         ("80%cotton-20%wool", "80%cotton-20%wool"),
+        ("80%wool(fine) for %title% (S)", "80%wool(fine) for Mug (S)"),
     ],
 )
 def test_placeholders(template: str, expected: str | None) -> None:
@@ -107,6 +108,9 @@ def test_an_excerpt_falls_back_to_the_start_of_the_description() -> None:
         ("%%title%% %%cf_colour%%", "a placeholder"),
         ("%title% %categories(limit=3&separator= | )%", "a placeholder"),
         ("%title% %randomword(10% off|sale)%", "a placeholder"),
+        ("%customfield(a(b))%", "a placeholder"),
+        ("%title% %randomword(Mug (S)|Cup (a (b)))%", "a placeholder"),
+        ("%title% %randomword(:-)|wow)%", "a placeholder"),
     ],
 )
 def test_another_placeholder_is_reported(template: str, named: str) -> None:

@@ -12,7 +12,8 @@ from typing import Final
 _PLACEHOLDER: Final = re.compile(
     r"%%([^\W\d][\w-]*)%%(?:single%%)?"
     # A name ends with a letter, so that "80%cotton-20%wool" is text.
-    r"|%([a-z][a-z0-9_-]*[a-z](?:\([^()]*\))?)%"
+    # Arguments may contain brackets, so they run to the first ")%".
+    r"|%([a-z][a-z0-9_-]*[a-z](?:\(.*?\))?)%"
 )
 
 # Once a template has been scanned, control characters enclose its placeholders' names.
