@@ -5,6 +5,7 @@ It compares the shards, the inventory group and the username-to-shard directory.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass, replace
 from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, Any
@@ -14,6 +15,8 @@ from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.ops.output import count
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts.other_shards import ALIAS_PREFIX, alias_of, names_of
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.orders.swap_history.reads import lines_before
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
@@ -441,3 +444,31 @@ def check_usernames(
                         f"missing from the directory in {directory.name}"
                     )
     return len(shard_of), len(homes)
+
+
+def check_aliases(
+    shards: Sequence[ReplayedGroup], section: ReportSection, *, all_shards: bool
+) -> None:
+    """Check that deleting an account would reach its orders on other shards."""
+    orders = defaultdict[str, list[tuple[str, str]]](list)
+    for shard in shards:
+        for alias, index, number in shard.rows(
+            "SELECT username, log_index, number FROM orders WHERE username LIKE ?",
+            f"{ALIAS_PREFIX}%",
+        ):
+            name = f"order {index} of {shard.name} (number {number})"
+            orders[alias].append((shard.name, name))
+    for home in shards:
+        messages = section.problems if home.complete else section.notes
+        for account in Tables(home.cursor).select(AccountRow, "TRUE"):
+            messages += [
+                f"the account {account.username} has lost its link to {name}"
+                for shard_name, name in orders.pop(alias_of(account), ())
+                if shard_name not in names_of(account)
+            ]
+    if all_shards and all(shard.complete for shard in shards):
+        section.notes += [
+            f"{name} belongs to an account that is gone, but still has personal data"
+            for unowned in orders.values()
+            for _, name in unowned
+        ]

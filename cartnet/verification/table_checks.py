@@ -57,12 +57,13 @@ def check(
     if not shards:
         return
     shard_names = ", ".join(shard.name for shard in shards)
+    all_shards = len(shards) == len(topology.shards)
 
     keys = shop_checks.check_idempotency(shards, report["S6"])
     report["S6"].summary = f"{count(keys, 'key')} stored"
 
     placed, pending = shop_checks.check_checkouts(
-        shards, inventory, report["S8"], all_shards=len(shards) == len(topology.shards)
+        shards, inventory, report["S8"], all_shards=all_shards
     )
     order_checks.check(shards, inventory, report["S8"])
     for shard in shards:
@@ -92,3 +93,5 @@ def check(
         if directory is not None:
             summary += f", {entries:,} in the directory"
         report["S9"].summary = summary
+    with report["S9"].reading("the accounts' orders on other shards"):
+        shop_checks.check_aliases(shards, report["S9"], all_shards=all_shards)

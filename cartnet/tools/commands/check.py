@@ -53,7 +53,8 @@ checks that need them are skipped.
   S8     orders and the stock allocated to them match, in both directions; the parts of
          each total add up; refunds stay within their order and match their restocks;
          each discount code's count equals its uses
-  S9     each username is on one shard, the one that the directory assigns it to
+  S9     each username is on one shard, the one that the directory assigns it to;
+         each account is linked to its orders on other shards
   B1     each series of invoice numbers is consecutive, no number is used twice, and
          dates never go back
   B2     no invoice or credit note has vanished, or differs from its ledger row
