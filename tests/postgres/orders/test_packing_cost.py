@@ -10,12 +10,8 @@ from functools import partial
 from cartnet.shop.orders.search import finder
 from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.pricing.results import Choice
-from tests.postgres.orders.query_costs import (
-    copy_order,
-    count_buffers,
-    count_read,
-    count_steps,
-)
+from tests.postgres.orders.growing_shard import GrowingShard
+from tests.postgres.orders.query_costs import copy_order, count_read
 from tests.postgres.two_processes import (
     GERMAN_SHOP,
     TwoProcessTestCase,
@@ -38,8 +34,8 @@ SEARCHES = [
 ]
 
 
-def add_her_orders(cursor):
-    """Ship the only order a year ago. Add ten of today to each of her main lists."""
+def add_packing_orders(cursor):
+    """Ship the only order a year ago. Add ten of today to each list of a packer."""
     cursor.execute(
         "UPDATE orders SET status = NULL, delivery = 'shipped', lookup_revision = 99"
     )
@@ -70,17 +66,13 @@ def assert_at_most_doubled(small, large):
         assert 0 < after <= 2 * before, search
 
 
+SHARD = GrowingShard(add_packing_orders, copy_order, COPIES, measure)
+
+
 def test_on_sqlite():
     shop = Bookshop()
     shop.pay(shop.buy())
-    query = shop.groups["s1"].query
-    query(lambda tables: add_her_orders(tables.cursor))
-
-    def grow(copies, tables):
-        copy_order(tables.cursor, copies)
-        return measure(count_steps, tables)
-
-    costs = [query(partial(grow, copies)) for copies in COPIES]
+    costs = SHARD.measure_on_sqlite(shop)
     shop.stop()
     assert_at_most_doubled(*costs)
 
@@ -90,11 +82,4 @@ class PackingCostTests(TwoProcessTestCase):
         await self.open()
         await self.inventory.propose(save(GERMAN_SHOP))
         await check_out((await self.shoppers(1))[0], Choice("DE"))
-        cursor, costs = self.connect(autocommit=True).cursor(), []
-        cursor.execute("SET search_path = s1")
-        add_her_orders(cursor)
-        for copies in COPIES:
-            copy_order(cursor, copies)
-            cursor.execute("VACUUM ANALYZE")
-            costs.append(await self.shard.read(partial(measure, count_buffers)))
-        assert_at_most_doubled(*costs)
+        assert_at_most_doubled(*await SHARD.measure_on_postgresql(self))
