@@ -333,7 +333,7 @@ class Importer:
         Only classes with a rate or a rule count. The shop is asked only if the file has
         any class or tax rate.
         """
-        if not await self._plan.run(ImportPlan.has_classes):
+        if not await self._plan.run(ImportPlan.needs_shop_classes):
             return [], HomeRates({}), []
         shop = msgspec.json.decode(await self._send_raw(GET_SHOP()))
         methods = msgspec.convert(
@@ -426,18 +426,20 @@ class Importer:
         return next(numbers)
 
     async def _add_stock(self, additions: Additions) -> bool:
-        """Add the file's units. Return False if it must be compared again first."""
-        batch, quantities, add_again, correct, _ = additions
-        if not quantities:
+        """Add the file's units to the stock.
+
+        Return False if nothing was added, because the file must be compared again.
+        """
+        if not additions.quantities:
             return True
         self.is_adding_stock = True
         try:
             await self._send_raw(
                 ADD_DELIVERY(
-                    batch=batch,
-                    quantities=quantities,
-                    add_again=add_again,
-                    correct=correct,
+                    batch=additions.batch,
+                    quantities=additions.quantities,
+                    add_again=additions.add_again,
+                    correct=additions.correct,
                 )
             )
         except ApiError as error:
@@ -446,7 +448,8 @@ class Importer:
                 raise ApiError(error.code, message, error.details) from None
             # One of the items has just had a delivery, or the corrected one expired.
             self.is_adding_stock = False
-        return self.is_adding_stock
+            return False
+        return True
 
     async def _record_values(self) -> bool:
         """Record the file's prices and stock. Return False if the shop has failed."""

@@ -381,7 +381,7 @@ class RejectedTests(SynchronousTestCase):
             self.assertNotIn("hunter2", "".join(traceback.format_exception(error)))
 
     def test_secret_on_a_malformed_line_is_not_shown(self) -> None:
-        """Such a secret becomes part of a key, or of another key's value."""
+        """The parser reads the secret as part of a key, or of another key's value."""
         mail = "[mail]\nserver = mail.example\nfrom = shop@example\n"
         for text, shown in (
             ("[cluster]\nengine: postgres://me:hunter2@db?ssl=on", "] engine… = "),

@@ -166,7 +166,7 @@ class Delivery:
         changes: Mapping[str, Any],
         outcome: Outcome,
     ) -> None:
-        """Take a row that adds stock, with its other changes and their outcome."""
+        """Record a row that adds stock, with its other changes and their outcome."""
         outcome = replace(outcome, stock_before=old and old.stock)
         line = _Line(row, self.quantity_of(row) or 0, outcome, not changes)
         if obstacle := self._obstacle(line, old):
@@ -214,7 +214,7 @@ class Delivery:
         return {item: line.quantity for item, line in self._lines.items()}
 
     def use(self, key: str, delivered: DeliveredLines) -> None:
-        """Take the lines that the shop has added within the last day.
+        """Compare the file's additions with the shop's deliveries of the last day.
 
         :param key: a text that only a retry of this import has too.
         """
@@ -271,9 +271,11 @@ class Delivery:
         self._refusal = self._refusal or self._parsed.remark(row, "add_stock", reason)
 
     def _most_similar(self, delivered: Sequence[DeliveredLine]) -> list[DeliveredLine]:
-        """Return the delivery with the most equal lines, then items, or the latest.
+        """Return the lines of the earlier delivery that is most like the file.
 
-        An item with a 0 counts least, because a template lists every item.
+        The one with the most equal quantities wins. Ties go to the one that shares the
+        most items with the file, and then to the latest. An item for which the file has
+        a 0 counts least, because a template lists every item.
         """
         batches: dict[str, list[DeliveredLine]] = defaultdict(list)
         for each in delivered:

@@ -151,10 +151,13 @@ class ImportPlan:
             self._steps = self._read_sheets()
         return bool(readings)
 
-    def has_classes(self) -> bool:
-        """Return whether the file has any tax rate, tax class or shipping class."""
+    def needs_shop_classes(self) -> bool:
+        """Return whether the comparison needs the shop's tax and shipping classes.
+
+        It does if any item in the file has a tax rate, a tax class or a shipping class.
+        """
         if self._slugs:
-            return False
+            return False  # A WordPress export supplies nothing but slugs.
         return self.parsed.has_tax or bool(self.parsed.shipping_classes)
 
     def has_scheduled_sales(self) -> bool:
@@ -169,7 +172,7 @@ class ImportPlan:
         return any(each.header.digest_column is not None for each in tables)
 
     def may_be_outdated(self) -> bool:
-        """Return whether the file is an export that does not show its new cells."""
+        """Return whether the file is an export whose edited cells are not known."""
         return not self._slugs and (
             self.parsed.has_rows_without_digest
             or any(each.header.is_snapshot for each in self.parsed.tables)
@@ -238,7 +241,7 @@ class ImportPlan:
         return Query(), self.parsed.item_count
 
     def use_last_imports(self, responses: list[bytes]) -> None:
-        """Take the shop's records of the items that are compared next."""
+        """Store the last imported values of the items that are compared next."""
         decode = FIND_LAST_IMPORTS.decode_response
         self._comparison.old_cells.use(list(map(decode, responses)))
 
@@ -268,11 +271,14 @@ class ImportPlan:
         return not self._slugs and self._comparison.regrouped.count > 0
 
     def warn_of_regrouping(self, named_groups: Sequence[str]) -> None:
-        """Take the groups that the shop's sales and discount codes name."""
+        """Warn of rows that move items into or out of some groups.
+
+        :param named_groups: the groups that the shop's sales and discount codes name.
+        """
         self._comparison.regrouped.warn(set(named_groups))
 
     def finish_delivery(self) -> list[str]:
-        """Return the items to whose stock the file adds."""
+        """Stop collecting the rows that add stock, and return their items' ids."""
         return [] if self._slugs else self._comparison.delivery.finish()
 
     def plan_delivery(self, key: str, delivered: DeliveredLines) -> Additions:

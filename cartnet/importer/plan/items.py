@@ -382,7 +382,10 @@ class ItemChecker:
         return replace(new, choices=() if is_cleared else old.choices)
 
     def _lists_attributes(self, row: int, field: TextField) -> bool:
-        """Return whether a field lists attributes of a variation for any value."""
+        """Return whether a text field offers the options that a row leaves open.
+
+        In WooCommerce, these are the attributes that a variation has set to "Any".
+        """
         if not field.choices:
             return False
         choices = self._parsed.choices.get(str(row)) or {}
@@ -545,7 +548,7 @@ def _would_replace(stored: object, given: object) -> bool:
 
 
 def _decides_choice(old: DescribedItem, item: StagedItem) -> bool:
-    """Return whether a row's options decide what customers could choose until now."""
+    """Return whether a row's options replace the choices of its item's text field."""
     field = old.text_field
     if not (field and field.choices and item.options):
         return False

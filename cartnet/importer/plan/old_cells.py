@@ -59,7 +59,7 @@ class OldCells:
         self._records = DiskList[LastImport](scratch, "last_imports")
 
     def use(self, responses: Sequence[LastImports]) -> None:
-        """Take the shop's records of the items that are compared next."""
+        """Store the last imported values of the items that are compared next."""
         self._last = {each.item: each for part in responses for each in part.items}
         self._sold = {each for part in responses for each in part.sold}
 

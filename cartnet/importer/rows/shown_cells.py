@@ -147,7 +147,7 @@ def with_unit(cell: Cell, find_unit: Callable[[str], str | None]) -> Cell:
 def with_plus_signs(
     sheet: Sheet, rows: Iterable[tuple[int, Row]], columns: Sequence[int]
 ) -> Iterator[tuple[int, Row]]:
-    """Yield rows with the text ``+12`` where a format in ``columns`` shows 12 so."""
+    """Yield rows in which a number in ``columns`` keeps its displayed plus sign."""
     formats = sheet.number_formats("+") if columns else {}
 
     def add_sign(cell: Cell, number: int, at: int) -> Cell:

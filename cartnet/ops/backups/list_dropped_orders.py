@@ -62,12 +62,15 @@ def read_order_commands(file: sqlite3.Connection, after: int) -> list[dict[str, 
     :raises ValueError: if the log is damaged.
     """
     commands = []
-    query = "SELECT idx, command FROM log WHERE idx > ?"  # A row has its last index.
-    for last, row in file.execute(query, (after,)):
-        for entry in map(json.loads, row.split(_SEPARATOR)[after - last :]):
+    # A row holds several entries, and is stored under the index of its last one.
+    query = "SELECT idx, command FROM log WHERE idx > ?"
+    for last_index, row in file.execute(query, (after,)):
+        later_count = last_index - after
+        for entry in map(json.loads, row.split(_SEPARATOR)[-later_count:]):
             # The other entries are no-ops, and changes of the format or the members.
-            if isinstance(entry, list) and isinstance(entry[1].get("order"), str):
-                commands.append(entry[1])
+            command = entry[1] if isinstance(entry, list) else {}
+            if isinstance(command.get("order"), str):
+                commands.append(command)
     return commands
 
 

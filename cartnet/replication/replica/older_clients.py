@@ -44,9 +44,9 @@ class OlderClients:
         self._refused_at: dict[ClientProcess, float] = {}
         self._last_left_at = clock.seconds()
 
-    def is_shut_out(self, speaks: int) -> bool:
-        """Return whether a client whose newest format is ``speaks`` is refused."""
-        return speaks < max(self._minimum_version(), versions.OLDEST_SERVED)
+    def is_shut_out(self, newest_version: int) -> bool:
+        """Return whether a client's newest format version is too old for this port."""
+        return newest_version < max(self._minimum_version(), versions.OLDEST_SERVED)
 
     def admit(self, connection: InboundConnection, client: Identity) -> bool:
         """Return whether an authenticated client may stay. If not, disconnect it."""

@@ -447,7 +447,11 @@ class Replica:
         return components
 
     def _require_upgraded(self) -> ReplicaComponents:
-        """Also refuse while a leader is still shutting out the older releases."""
+        """Return the components, unless this replica must finish an upgrade first.
+
+        Its format must be recent enough to be served. A leader must also have shut out
+        the releases before the previous one.
+        """
         components = self._require_served_format()
         upgrader = components.upgrader
         if not upgrader.has_served_minimum and components.driver.raft.is_leader:

@@ -76,12 +76,12 @@ class VersionUpgrader:
 
     @property
     def has_served_format(self) -> bool:
-        """Whether this replica's tables are recent enough for a handler to read."""
+        """True if this replica's tables are recent enough for a handler to read."""
         return self.version >= versions.OLDEST_SERVED
 
     @property
     def has_served_minimum(self) -> bool:
-        """Whether the group also refuses every release before the previous one.
+        """True if the group refuses every release before the previous one.
 
         Some rules refuse features until it does. Only a leader waits for this, because
         a leader that runs the previous release does not raise the minimum by itself.

@@ -242,7 +242,7 @@ class OrderExport(Export):
 
 
 def _for_export(order: Order) -> Order:
-    """Also remove the advice that only staff's calls add to an order."""
+    """Return an order as its customer may download it, without advice for staff."""
     return replace(for_download(order), shipping_holds=None, exchange_problem=None)
 
 

@@ -39,7 +39,10 @@ class GuestHandlers:
     async def _find(
         self, context: RequestContext[calls.GuestOrdersArgs]
     ) -> tuple[list[OrderRow], tuple[str, ...]]:
-        """Return an address's guest orders, and the aliases that have its others."""
+        """Return the orders that guests have placed with an email address.
+
+        Also return the aliases under which accounts own further orders with it.
+        """
         args = context.args
         found = await find_buyer_orders(self._dispatcher, context, args.email)
         users = {order.username for order in found if is_guest(order.username)}

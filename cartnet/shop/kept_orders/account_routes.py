@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 class _Unhandled(msgspec.Struct):
-    """The details with which an account's shard refuses to go first."""
+    """The details of a refused deletion: other shards must erase orders first."""
 
     shards: tuple[str, ...]
     alias: str

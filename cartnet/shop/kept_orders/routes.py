@@ -57,13 +57,16 @@ class KeptOrderRoutes:
             return await send_raw(
                 home.call, own, session=session, resend=True, deadline=deadline
             )
-        await self._check_keeping(context, shard)
+        await self._check_can_keep(context, shard)
         return await self._keep_elsewhere(context, shard)
 
-    async def _check_keeping(
+    async def _check_can_keep(
         self, context: RequestContext[calls.KeepOrderArgs], shard: Client
     ) -> None:
-        """Refuse a call before it makes an account depend on another shard."""
+        """Refuse the call unless an account asks for a guest's order, with its key.
+
+        This comes first, so that a mistaken call records no shard in the account.
+        """
         args, deadline = context.args, context.deadline
         account = await read_own_account(self._forwarder, context.request, deadline)
         if is_guest(account.user):

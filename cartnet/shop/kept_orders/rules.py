@@ -143,7 +143,10 @@ def find_unkept(tables: Tables, order: OrderRow, owner: str) -> list[OrderRow]:
 
 
 def _find_linked(tables: Tables, order: OrderRow) -> list[OrderRow]:
-    """Return an order's exchanges, successors and additions, even adopted ones."""
+    """Return an order's exchanges, successors and additions.
+
+    These include the additions that it has taken over from an order that it replaces.
+    """
     copies = find_copies(tables, order)
     linked = [copy for copy in copies if copy.is_follow_up or is_addition(copy)]
     return [*linked, *find_additions(tables, order)]

@@ -47,7 +47,7 @@ def may_open(tables: Tables, order: OrderRow, linked: OrderRow) -> bool:
 
 
 def are_available(tables: Tables) -> bool:
-    """Return whether every process that writes to a shard knows these rules."""
+    """Return whether every process that writes to a shard can transfer orders."""
     return old_rules.ORDER_OWNERS.is_available(group.writers_version(tables))
 
 

@@ -21,7 +21,10 @@ EXCHANGING: Final = CommandRejected(
 
 
 def plan_refund(tables: Tables, counts: UnitCounts, command: RefundOrder) -> ReturnPlan:
-    """Decide about a refund's units. Those of a named exchange are not sold."""
+    """Decide which of a refund's units count as sold, and so can be restocked.
+
+    If the refund names an exchange, none do: they have already come back.
+    """
     sold = () if command.exchange else counts.sold_share(command.lines)
     units = units_by_item(command.lines)
     is_last = bool(units) and units == unrefunded_units(counts.order)
@@ -32,7 +35,7 @@ def plan_refund(tables: Tables, counts: UnitCounts, command: RefundOrder) -> Ret
 def plan_cancellation(
     tables: Tables, counts: UnitCounts, *, restock: bool
 ) -> ReturnPlan:
-    """Decide about all units that an order has left."""
+    """Decide which of a cancelled order's units count as sold, and can be restocked."""
     sold, is_last = to_lines(counts.sold), bool(counts.order.unrefunded_units())
     return ReturnPlan(
         sold, returns_code=is_last and _is_all_back(tables, counts, sold, restock)

@@ -95,7 +95,7 @@ class _DebtChange(NamedTuple):
 
 
 def is_counting(tables: Tables) -> bool:
-    """Return whether the rules go by these counts."""
+    """Return whether a shard's format version makes its rules use ``UnitCounts``."""
     return old_rules.COUNTED_UNITS.is_available(group.writers_version(tables))
 
 
@@ -136,7 +136,7 @@ class UnitCounts:
         # Adding, subtracting and intersecting counters all stop at zero.
         debts, from_debts = self._replay_debts()
         from_sold = Counter[str]()
-        for units, sold in self._list_takings():
+        for units, sold in self._list_taken_units():
             from_sold += sold
             _settle(debts, units - sold)
         ordered = Counter({line.item: line.quantity for line in row.lines})
@@ -205,7 +205,7 @@ class UnitCounts:
                     refunded += units_by_item(lines[refund_id])
             yield Exchange(copy, to_response(self._tables, copy), refunded)
 
-    def _list_takings(self) -> Iterator[tuple[Counter[str], Counter[str]]]:
+    def _list_taken_units(self) -> Iterator[tuple[Counter[str], Counter[str]]]:
         """Yield the units that each refund or exchange took, and the sold ones of them.
 
         Without a stored decision, all of them count as sold here.

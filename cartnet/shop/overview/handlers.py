@@ -15,7 +15,10 @@ if TYPE_CHECKING:
 
 
 class OrderCountHandler:
-    """Counts by the shard's clock, by which a search finds the overdue orders too."""
+    """Handles ``count_orders``.
+
+    It uses the shard's clock, as a search does, so both find the same overdue orders.
+    """
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

@@ -22,13 +22,15 @@ if TYPE_CHECKING:
 
 
 def needs_check(order: Order, to: int) -> bool:
-    """Return whether the shop has yet to link an order's payment to a number.
+    """Return whether a move to the order number ``to`` needs :func:`check_target`.
 
-    A repeated move must succeed even if its target has been cancelled since.
+    It does not if ``to`` is the order's own number, or the one that its payment was
+    matched to or moved to. A repeated move must succeed even if its target has been
+    cancelled since.
     """
     matched = order.payment.matched_order if order.payment else None
-    moves = [each.note for each in order.changes or () if each.what == MOVED]
-    return to not in (order.number, matched) and str(to) not in moves
+    moved_to = [each.note for each in order.changes or () if each.what == MOVED]
+    return to not in (order.number, matched) and str(to) not in moved_to
 
 
 async def check_target(

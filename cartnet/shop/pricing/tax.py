@@ -184,7 +184,7 @@ class Fallback(NamedTuple):
 def find_fallback(
     settings: Settings, country: str | None, region: str | None
 ) -> Fallback | None:
-    """Return whose rates a place in the EU's VAT area gets, if it has none of its own.
+    """Return the address whose rates apply in a place in the VAT area that has none.
 
     Monaco gets those of France. Otherwise, a shop in the area charges its own rates
     (Directive 2006/112/EC, Article 59c).

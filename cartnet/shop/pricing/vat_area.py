@@ -52,7 +52,7 @@ class VatPlace(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def is_excluded(self) -> bool:
-        """Whether the address is in a member state, but outside the area."""
+        """True if the address is in a member state, but outside the VAT area."""
         return self.territory is not None and not self.is_inside
 
 

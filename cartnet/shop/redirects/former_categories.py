@@ -51,10 +51,11 @@ def read_history(tables: Tables) -> CategoryHistory:
 
 
 def list_former_paths(history: CategoryHistory, present: Sequence[str]) -> list[str]:
-    """Return the redirected categories, and the earlier paths of these and the present.
+    """Return the paths of the categories that no longer exist, but redirect.
 
-    A renamed category whose products are all hidden is not present, so its old path
-    stays secret too.
+    These are the paths with a stored redirect, and the earlier names of those and of
+    the ``present`` categories. A renamed category whose products are all hidden is not
+    present, so its old path stays secret too.
     """
     old_paths = defaultdict(list)
     for old, new in history.renamed.items():

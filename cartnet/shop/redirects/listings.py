@@ -75,7 +75,7 @@ class ListingIndex:
         self._former = _index(())
 
     def add_former(self, categories: Iterable[str]) -> None:
-        """Also find these categories, whose own addresses redirect."""
+        """Index the categories that no longer exist, but whose addresses redirect."""
         self._former = _index(categories)
 
     def has_whole_path(self, listing: re.Match[str]) -> bool:

@@ -76,7 +76,10 @@ class Routes:
         self._for_packers[call.name] = route
 
     def admit_packers(self, call: AnyCall, route: Handler) -> Handler:
-        """Make a route pass the packers whom it refuses to theirs, if they have one."""
+        """Wrap a route, so that a packer whom it refuses gets the route for packers.
+
+        If the call has no route for packers, ``route`` is returned unchanged.
+        """
         if call.name not in self._for_packers:
             return route
         return partial(self._route_or_admit_packer, route)

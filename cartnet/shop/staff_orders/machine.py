@@ -238,7 +238,7 @@ def _with_code_of(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrd
 def _with_sold_share(
     tables: Tables, original: OrderRow, command: BeginStaffOrder
 ) -> BeginStaffOrder:
-    """Make an exchange record which of its returned units are not owed ones."""
+    """Record in an exchange which returned units count as sold, rather than owed."""
     entry = command.entry
     if entry.returned and (counts := count_if_exchanged(tables, original)):
         entry = replace(entry, returned_sold=counts.sold_share(entry.returned))

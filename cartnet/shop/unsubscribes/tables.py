@@ -35,7 +35,10 @@ class UnsubscribeRow(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def subject(self) -> str:
-        """Its name once erased. Without the time, a hash would confirm an address."""
+        """The text whose hash identifies this record after it has been erased.
+
+        It includes the time, because otherwise the hash would confirm an address.
+        """
         return f"{self.email} {self.at}"
 
 

@@ -91,7 +91,10 @@ class _Identity(NamedTuple):
         return cls(order.access_key, order.placed_at, order.username)
 
     def matches(self, order: OrderRow) -> bool:
-        """Allow for a correction's new key, a new owner, and an erasure."""
+        """Return whether a row is the same order.
+
+        It may have been corrected, transferred to another owner, or erased since.
+        """
         if self.access_key is None or order.access_key is None:
             return self.placed_at == order.placed_at
         # A transfer drops the order's idempotency key.
@@ -275,18 +278,22 @@ def _describe_restock(
 
 
 def _describe_swaps(
-    swaps: Iterable[OrderSwapRow], change: int, begun: set[int]
+    swaps: Iterable[OrderSwapRow], change: int, begun_in_backup: set[int]
 ) -> Iterator[str]:
-    """Describe the units that one change of an order swapped.
+    """Describe the swap that is one of an order's dropped changes, if there is one.
 
-    :param begun: the ids of the swaps that the restored backup holds.
+    :param swaps: all of the order's swaps in the later data.
+    :param change: the position of the dropped change in the order's history.
+    :param begun_in_backup: the ids of the swaps that the restored backup holds. If such
+        a swap is among the dropped changes, it was still pending in the backup.
     """
     for row in swaps:
-        if row.change == change:
-            for each in decode_swaps(row.swaps):
-                yield f"{each.quantity} x {each.item} for {each.to}"
-            if row.swap in begun:
-                yield "in progress: the restore may finish it"
+        if row.change != change:
+            continue
+        for units in decode_swaps(row.swaps):
+            yield f"{units.quantity} x {units.item} for {units.to}"
+        if row.swap in begun_in_backup:
+            yield "in progress: the restore may finish it"
 
 
 def _count_supplied_units(backup: BackupReader) -> dict[str, int | None]:

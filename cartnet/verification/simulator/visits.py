@@ -55,33 +55,18 @@ _SOURCES: Final = (
 )
 
 
-class _WebServer:
-    """A simulated web server that counts visits with the real ``VisitTally``.
+class _LossyClient:
+    """A client of the inventory that sends batches of visits, and loses some replies.
 
-    It also acts as the tally's client of the inventory, so that it can lose replies.
-
-    :ivar writer: the tally's id, once it has sent a batch.
-    :ivar arrivals: its visits on open days.
-    :ivar acknowledged: those of them whose batch has been answered.
+    :ivar writer: the id of the batches' sender, once there has been a batch.
+    :ivar acknowledged: the number of visits on open days whose batch has been answered.
     """
 
-    def __init__(
-        self, cluster: SimulatedCluster, host: str, loses_reply: Callable[[], bool]
-    ) -> None:
-        self.host = host
+    def __init__(self, inventory: Client, loses_reply: Callable[[], bool]) -> None:
         self.writer = ""
-        self.arrivals = self.acknowledged = 0
-        self._inventory = cluster.new_clients(host)[cluster.topology.inventory.name]
+        self.acknowledged = 0
+        self._inventory = inventory
         self._loses_reply = loses_reply
-        self._tally = visit_tally.VisitTally(
-            cast("Client", self),
-            cluster.environment(host),
-            cluster.logs.replica_logger(host, lambda: 0),
-        )
-
-    def count(self, day: str, source: Source) -> None:
-        self.arrivals += day in _OPEN_DAYS
-        self._tally.count(day, source, lambda: "")
 
     async def call(
         self, call: str, batch: RecordVisitsArgs, **options: Any
@@ -91,8 +76,32 @@ class _WebServer:
         if self._loses_reply():
             raise ApiError("timeout", "The simulator has dropped the reply.")
         if batch.day in _OPEN_DAYS:
-            self.acknowledged += sum(count[3] for count in batch.counts)
+            self.acknowledged += sum(visits for _, _, _, visits, _ in batch.counts)
         return response
+
+
+class _WebServer:
+    """A simulated web server that counts visits with the real ``VisitTally``.
+
+    :ivar arrivals: the number of its visits on open days.
+    """
+
+    def __init__(
+        self, cluster: SimulatedCluster, host: str, loses_reply: Callable[[], bool]
+    ) -> None:
+        self.host = host
+        self.arrivals = 0
+        inventory = cluster.new_clients(host)[cluster.topology.inventory.name]
+        self.client = _LossyClient(inventory, loses_reply)
+        self._visit_tally = visit_tally.VisitTally(
+            cast("Client", self.client),  # The tally uses no method but `call`.
+            cluster.environment(host),
+            cluster.logs.replica_logger(host, term=lambda: 0),
+        )
+
+    def count(self, day: str, source: Source) -> None:
+        self.arrivals += day in _OPEN_DAYS
+        self._visit_tally.count(day, source, client=lambda: "")
 
 
 class SimulatedVisits:
@@ -155,7 +164,8 @@ class SimulatedVisits:
     def unsent(self) -> str | None:
         """Name the running web servers whose visits are not all acknowledged."""
         servers = self._running.values()
-        return ", ".join(s.host for s in servers if s.acknowledged < s.arrivals) or None
+        hosts = [s.host for s in servers if s.client.acknowledged < s.arrivals]
+        return ", ".join(hosts) or None
 
     def check(self, model: VisitModel) -> None:
         """Compare each process's visits with those that its batches have added.
@@ -163,9 +173,9 @@ class SimulatedVisits:
         :raises GuaranteeViolation: a visit was counted twice, or was lost.
         """
         for server in (*self._killed, *self._running.values()):
-            stored = model.by_writer[server.writer]
+            stored = model.by_writer[server.client.writer]
             is_killed = server in self._killed
-            least = server.acknowledged if is_killed else server.arrivals
+            least = server.client.acknowledged if is_killed else server.arrivals
             self._tally.reached["a kill lost unsent visits"] += stored < server.arrivals
             self._tally.require(
                 "V2 each visit is stored once, unless its web server was killed",

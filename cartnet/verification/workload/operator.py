@@ -130,7 +130,7 @@ class InventoryOperator(WorkloadClient):
         self.tally.reached["a bulk edit was refused"] += done.outcome == "refused"
 
     async def _deliver(self, item: str, quantity: int) -> None:
-        """Add a delivery. One of a single unit lacks the consent to follow another."""
+        """Add a delivery. For a single unit, do not confirm that it may be a repeat."""
         add_again = next(self._consents) if quantity > 1 else 0
         args = {
             "batch": self.new_key(),

@@ -151,5 +151,5 @@ def shipping_class_id(name: str) -> int:
 
 
 def to_slug(name: str) -> str:
-    """Return a name's words in lower case, joined by hyphens. It may have none."""
+    """Return a name's words in lower case, joined by hyphens, or "" if it has none."""
     return "-".join(re.findall(r"\w+", name.lower()))

@@ -140,7 +140,8 @@ class SuccessionCases:
 
         assert await self.values("coat-2", "brand", "position") == ("Acme", 3)
 
-    async def test_values_that_a_variant_has_or_that_the_edit_clears_stay(self):
+    async def test_values_that_a_variant_has_or_clears_do_not_pass_on(self):
+        """The third size has its own values or clears them. Only the title passes."""
         await self.add_coat("coat")
         await self.sale("new", categories=("New",))
         own = {"category": "Coats", "description": "Long", "position": 2}

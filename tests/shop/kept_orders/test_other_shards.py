@@ -217,6 +217,7 @@ def test_an_order_that_no_account_knows_counts_as_a_guests(shop, monkeypatch, or
 
 
 def test_a_reused_username_does_not_get_an_order_that_was_left(shop, monkeypatch):
+    """Ada's account is deleted while s2 is lost, so her first order remains there."""
     shop.kept("s2")
     delete_while_lost(shop, monkeypatch)
     shop.run(1)

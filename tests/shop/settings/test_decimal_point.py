@@ -25,7 +25,7 @@ def test_products_keep_their_decimals(market, changes):
     assert market.ask("get_shop")["currency"] == "CHF"
 
 
-def test_both_ways_out_work(market):
+def test_currency_changes_with_the_same_decimals_or_without_products(market):
     market.ask("put_item", market.operator, **TEA)
     assert market.change_settings(currency="EUR")["decimals"] == 2
     assert market.change_settings(currency="JPY", decimals=2)["currency"] == "JPY"

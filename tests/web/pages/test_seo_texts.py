@@ -51,7 +51,7 @@ class SeoTextTests(PagesTestCase):
         self.assertEqual(page.meta["description"], TEXTS["seo_description"])
 
     def test_inherited_texts_are_found_among_many_variants(self) -> None:
-        """They pass to the lowest id, which is the last of these sizes."""
+        """The variant with the description has the lowest id, but the largest size."""
         for size in range(1, 11):
             self.put_variant(str(size * 10), "Red")
         self.put_variant("0900", "Red", description="Linen.")

@@ -101,12 +101,12 @@ class _Converter(_UntypedConverter):  # type: ignore[misc] # the base is Any
         return gap + (text.strip() and super().convert_li(el, text, parent_tags))
 
     def convert_ol(self, el: Tag, text: str, parent_tags: set[str]) -> str:
-        # Switching between "." and ")" makes Markdown start a list with new numbers.
+        # Markdown merges adjacent lists, unless one has "1." and the other has "1)".
         before = next((e for e in el.previous_siblings if e.text.strip()), None)
-        if isinstance(before, Tag) and before.get("sign") == ".":
+        if isinstance(before, Tag) and before.get("delimiter") == ".":
             text = re.sub(r"(?m)^([0-9]+)\.", r"\1)", text)
         else:
-            el["sign"] = "."
+            el["delimiter"] = "."  # The next list reads this.
         # Only a list that starts with 1 can follow text without an empty line.
         if el["start"] != "1":
             return f"\n\n{text}\n"

@@ -147,7 +147,7 @@ class Header:
 
     @cached_property
     def is_snapshot(self) -> bool:
-        """Whether the file shows another shop's state, which may be out of date.
+        """True if the file shows another shop's state, which may be out of date.
 
         A price list or a feed, by contrast, says what the values are to be.
         """
@@ -155,7 +155,7 @@ class Header:
 
     @cached_property
     def has_sales(self) -> bool:
-        """Whether the file has columns for sales, so that a row can end a sale."""
+        """True if the file has columns for sales, so that a row can end a sale."""
         return self.has_only_sale_prices or any(
             FIELD_OF[role] == "sale_price" for role in self.positions
         )

@@ -119,7 +119,7 @@ def _add_names(parts: Sequence[Selection], successors: _Successors) -> list[Sele
     def widen(part: Selection) -> Selection:
         names = _names_in(part)
         added = [each for name in names for each in successors.get(name, ())]
-        return _naming(part, names + added)
+        return _with_products(part, names + added)
 
     return [widen(part) for part in parts]
 
@@ -139,7 +139,10 @@ def _replace_names(
         for old, (new, *_) in successors.items()
         if old[0] == "group" or (is_full and new[0] == "group")
     }
-    kept = [_naming(p, [n for n in _names_in(p) if n not in dropped]) for p in widened]
+    kept = [
+        _with_products(p, [n for n in _names_in(p) if n not in dropped])
+        for p in widened
+    ]
     before, after = (sum(p.entry_count for p in each) for each in (parts, kept))
     if after > max(before, SELECTION_ENTRIES_MAX):
         raise _SelectionFull
@@ -151,8 +154,8 @@ def _names_in(selection: Selection) -> list[Product]:
     return groups + [("item", name) for name in selection.items]
 
 
-def _naming(selection: Selection, products: Iterable[Product]) -> Selection:
-    """Return a selection with other groups and items."""
+def _with_products(selection: Selection, products: Iterable[Product]) -> Selection:
+    """Return a selection that names these products in place of its present ones."""
     unique = dict.fromkeys(products)
     groups = tuple(name for kind, name in unique if kind == "group")
     items = tuple(name for kind, name in unique if kind == "item")

@@ -90,7 +90,10 @@ def _paragraphs(text: str | None) -> Iterator[OwnerText]:
 
 
 def _origin(order: Order) -> Iterator[str]:
-    """Explain an order that follows from another: an addition always, others once."""
+    """Say that an order is an addition, an exchange or a successor.
+
+    Every mail names an addition's first order. Only a confirmation explains the rest.
+    """
     if order.addition_to is not None:
         addition = _("This order is an addition to order %(number)s.")
         yield addition % {"number": order.addition_to}

@@ -248,7 +248,11 @@ def check_privacy(
 def check_texts(
     inventory: CommittedLog, shards: Iterable[CommittedLog], tally: Tally
 ) -> None:
-    """Search the inventory's log for carts' texts, except in the owner's own lists."""
+    """Check that no text from a cart has reached the inventory's log.
+
+    A command that sets an item's text field is exempt, because it may list a choice
+    that a customer then selects.
+    """
     entered = {
         command["text"]
         for log in shards

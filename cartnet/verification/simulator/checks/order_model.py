@@ -540,7 +540,11 @@ class ShardOrdersModel:
             self.record(order, date, "corrected", by, None)
 
     def change_email(self, date: int, command: dict[str, Any]) -> None:
-        """Give an order its account's new address, unless it has changed or is busy."""
+        """Give an order its account's new email address.
+
+        An order is skipped if it is busy, has reached its limit of changes, or has been
+        corrected since the command was built.
+        """
         model = self.known.get(command["order"])
         if model is None or model.is_erased or model.present_owner != command["user"]:
             return

@@ -183,16 +183,21 @@ class Clerk(WorkloadClient):
                 await self._correct_concurrently(order, number)
 
     async def _move_payment(self, order: dict[str, Any]) -> None:
-        """Move a due payment to a new paid copy, or else try the next order."""
-        to, args = order["number"] + 1, self._draw_order()
+        """Enter a paid copy of an order, and move the order's payment to it.
+
+        If no copy is placed, the target is whichever order has the next number.
+        """
+        target = order["number"] + 1
+        args = self._draw_order()
         quote = await self.call(NAME, "quote_order", args)
         if quote.outcome == "ok":
             args["expected_total"] = quote.response["total"]
             args |= {"copied_from": order["id"], "paid": {"by": "cash"}}
             copy = await self.call(NAME, "create_order", args, key=self.new_key())
             if copy.outcome == "ok":
-                to = copy.response["number"]
-        moved = await self.call(NAME, "move_payment", {"order": order["id"], "to": to})
+                target = copy.response["number"]
+        move = {"order": order["id"], "to": target}
+        moved = await self.call(NAME, "move_payment", move)
         self.tally.reached["a payment was moved"] += moved.outcome == "ok"
 
     async def _correct_text(self, order: dict[str, Any], number: int) -> None:

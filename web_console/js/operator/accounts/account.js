@@ -23,7 +23,7 @@ export class StaffAccount {
     return this.user === OPERATOR;
   }
 
-  /** Whether the account may pack and ship orders, but not manage them. */
+  /** True if the account may pack and ship orders, but not manage them. */
   get isPacker() {
     return this.hasPermission("packing") && !this.hasPermission("orders");
   }

@@ -37,7 +37,7 @@ export class OrderAddition {
   warning = new FieldWarning();
   /** The checkbox below that warning. */
   accept = new CheckboxField("any_shipping", "Add to this parcel anyway");
-  /** Whether the server has refused the method, of which the page may know nothing. */
+  /** True once the server has refused the shipping method, even if the page saw no problem. */
   #wasRefused = false;
   /** @type {{ item: Api.Item, quantity: number }[]} The result of `loadParcel`. */
   #earlierLines = [];

@@ -151,7 +151,7 @@ export class Variant {
     return this.isNew || !isSame(this.options, optionsOf(this.item));
   }
 
-  /** Whether saving will give it another group. */
+  /** True if saving will move the variant to another group. */
   get isLeaving() {
     return this.group.touched && this.group.text !== (this.item.group ?? "");
   }

@@ -36,7 +36,7 @@ export class AddressField extends TextField {
     this.isOwn.showValue(this.#wasOwn);
   }
 
-  /** Whether a change of the text only follows from a change of its parts. */
+  /** True if the text is composed of the address's parts, and was so before this edit. */
   get isDerived() {
     return !this.#wasOwn && !this.isOwn.value;
   }

@@ -54,7 +54,7 @@ async function hasOptions() {
 export class SetupProgress extends Store {
   /** @type {Setup | null} */
   setup = null;
-  /** Whether the shop has orders. This is only found out while it has no saved settings. */
+  /** True if the shop has orders. This is only checked while it has no saved settings. */
   hasOrders = false;
   /** @type {(() => boolean)[]} */
   #needs = [];

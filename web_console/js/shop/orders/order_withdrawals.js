@@ -20,7 +20,7 @@ export class OrderWithdrawals extends Store {
   /** @type {{ order: string, found: Api.OrderWithdrawal[], isComplete: boolean } | null} */
   #request = null;
 
-  /** Whether the shop has yet to deal with one of them. */
+  /** True if the shop has yet to resolve one of the order's withdrawals. */
   get isOpen() {
     return this.#request?.found.some((each) => !each.resolved_at) ?? false;
   }

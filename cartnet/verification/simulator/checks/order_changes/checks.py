@@ -20,7 +20,11 @@ if TYPE_CHECKING:
 
     from cartnet.verification.simulator.checks.effect_times import EffectTimes
     from cartnet.verification.simulator.checks.inventory_model import InventoryModel
-    from cartnet.verification.simulator.checks.order_changes.model import Verdict
+    from cartnet.verification.simulator.checks.order_changes.model import (
+        SwapModel,
+        Verdict,
+    )
+    from cartnet.verification.simulator.checks.order_changes.stock import StockSwapModel
     from cartnet.verification.simulator.checks.shard_model import ShardModel
     from cartnet.verification.workload.findings import Tally
     from cartnet.verification.workload.history import OperationHistory
@@ -54,32 +58,44 @@ def check_entry(model: ShardModel, cursor: Any, index: int, tally: Tally) -> Non
 def check_stock(
     shards: Iterable[ShardModel], inventory: InventoryModel, tally: Tally
 ) -> None:
-    """Compare the shards' swaps with the inventory's. Some may still be pending."""
-    begun = {
-        (shard.group_id, swap): each
+    """Check that each swap changed the stock exactly as it changed its order.
+
+    A swap is skipped while its shard has yet to learn the inventory's decision.
+    """
+    order_swaps = {
+        (shard.group_id, swap_id): swap
         for shard in shards
-        for swap, each in shard.changes.swaps.items()
+        for swap_id, swap in shard.changes.swaps.items()
     }
-    unknown = inventory.swaps.keys() - begun.keys()
+    unknown = inventory.swaps.keys() - order_swaps.keys()
     tally.require("P13 I8 stock is swapped only for an order", not unknown, unknown)
-    for (group_id, swap), each in begun.items():
-        if each.decision is None:
+    for (group_id, swap_id), swap in order_swaps.items():
+        if swap.decision is None:
             continue
-        stock = inventory.swaps.get((group_id or "", swap))
-        units = count_net_units(each.command["swaps"]) if each.state == "done" else {}
-        dates = {
-            item["item"]: item["preorder_date"]
-            for item in each.decision.get("items", ())
-            if "preorder_date" in item
-        }
+        stock_swap = inventory.swaps.get((group_id or "", swap_id))
         tally.require(
             "P13 I8 an order changes exactly as its stock did",
-            stock is not None
-            and "{}-{}".format(*stock.order) == each.command["order"]
-            and (stock.decision, stock.units) == (each.decision, units)
-            and stock.preorder_dates == dates,
-            *(each, ", but the inventory has ", stock),
+            stock_swap is not None and _is_same_swap(swap, stock_swap),
+            *(swap, ", but the inventory has ", stock_swap),
         )
+
+
+def _is_same_swap(swap: SwapModel, stock_swap: StockSwapModel) -> bool:
+    """Return whether a shard and the inventory agree about a decided swap."""
+    assert swap.decision is not None
+    group_id, order_index = stock_swap.order
+    units = count_net_units(swap.command["swaps"]) if swap.state == "done" else {}
+    preorder_dates = {
+        item["item"]: item["preorder_date"]
+        for item in swap.decision.get("items", ())
+        if "preorder_date" in item
+    }
+    return (
+        f"{group_id}-{order_index}" == swap.command["order"]
+        and stock_swap.decision == swap.decision
+        and stock_swap.units == units
+        and stock_swap.preorder_dates == preorder_dates
+    )
 
 
 def check_calls(

@@ -80,8 +80,11 @@ class FollowingModel:
             return True
         if "replaces" not in new.entry:
             return False
-        names = [*self._purchase(original), *self._orphans(original)]
-        names += self._purchase(self._orders.known[original].ships_with)
+        names = [
+            *self._replacement_chain(original),
+            *self._additions_to_chain(original),
+            *self._replacement_chain(self._orders.known[original].ships_with),
+        ]
         return any(name in self.steps for name in names)
 
     def pass_on(self, index: int, kind: str, command: Json, before: Snapshot) -> None:
@@ -101,20 +104,26 @@ class FollowingModel:
                     self.steps[target] = StepModel(index, "tracking", name, by, numbers)
 
     def link(self, index: int, name: str, *, has_steps: bool) -> None:
-        """Link an order that has just begun to its first order, or to its additions."""
+        """Link an order that has just begun to its first order, or to its additions.
+
+        A successor takes its original's place: it adopts the original's additions, or
+        else becomes an addition to the original's first order.
+
+        :param has_steps: False while the shard is too old to store steps.
+        """
         known = self._orders.known
         new = known[name]
         if new.ships_with:
             self._list(new.ships_with, name, keeps_cancelled=has_steps)
         if not has_steps or "replaces" not in new.entry:
             return
-        self._listed[name] = self._orphans(new.follows)
-        for orphan in self._listed[name]:
-            self.steps[orphan] = StepModel(index, "join", name, new.entry["by"])
-        firsts = (
-            [] if self._listed[name] else self._purchase(known[new.follows].ships_with)
-        )
-        for first in filter(self._takes_addition, firsts):
+        additions = self._listed[name] = self._additions_to_chain(new.follows)
+        for addition in additions:
+            self.steps[addition] = StepModel(index, "join", name, new.entry["by"])
+        if additions:
+            return
+        candidates = self._replacement_chain(known[new.follows].ships_with)
+        for first in filter(self._takes_addition, candidates):
             new.added_to = first
             self.steps[first] = StepModel(index, "list", name, new.entry["by"])
 
@@ -188,15 +197,17 @@ class FollowingModel:
         names = name, *self._followers(name), *self._existing(name)
         return any(each in self.steps for each in names)
 
-    def _purchase(self, name: str) -> list[str]:
+    def _replacement_chain(self, name: str) -> list[str]:
         """Return the orders that replacements link to one, including that one."""
         known, oldest = self._orders.known, self._orders.find_oldest
         if not name:
             return []
         return [e for e, order in known.items() if oldest(order) is oldest(known[name])]
 
-    def _orphans(self, name: str) -> list[str]:
-        return [a for e in self._purchase(name) for a in self._uncancelled_additions(e)]
+    def _additions_to_chain(self, name: str) -> list[str]:
+        """Return the uncancelled additions to any order in a chain of replacements."""
+        chain = self._replacement_chain(name)
+        return [each for first in chain for each in self._uncancelled_additions(first)]
 
     def _takes_addition(self, name: str) -> bool:
         order = self._orders.known[name]
