@@ -29,5 +29,5 @@ Read in this order::
     closing_routes.py  creates trial links, and guards an order's move to the cart
     failures.py       notices when a step of a purchase keeps failing
     stock_corrections.py  helpers for the rules that correct the stock after a restore
-    reconcile.py      those rules for allocations and pending checkouts
+    reconciliation.py  those rules for allocations and pending checkouts
 """

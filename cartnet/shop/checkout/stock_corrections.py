@@ -2,8 +2,8 @@
 
 The groups of such a shop were read at different moments, so they may disagree. The
 shards are then authoritative, because they hold the customers' data. Each feature that
-moves stock has a ``reconcile.py``, whose rules make the inventory match a shard. They
-run in ``cartnet restore`` and ``cartnet copy``, and never in a state machine.
+moves stock has a ``reconciliation.py``, whose rules make the inventory match a shard.
+They run in ``cartnet restore`` and ``cartnet copy``, and never in a state machine.
 
 Stock stays conserved throughout (guarantee S7). A rule that has to take units from
 stock returns a :class:`Withdrawal`, which is carried out after all restocks, so that

@@ -7,5 +7,5 @@ Read in this order::
     handlers.py        handles these calls in a shard
     routes.py          routes ``keep_order``, and merges an account's lists of orders
     account_routes.py  deletes an account on all its shards
-    reconcile.py       links accounts to their orders again after a restore
+    reconciliation.py  links accounts to their orders again after a restore
 """

@@ -17,5 +17,5 @@ Read in this order::
     dispute_reports.py  applies Stripe's reports about disputes
     stripe_reports.py   applies Stripe's reports about refunds
     machine.py          lists the tables, and passes each command to its rule
-    reconcile.py        corrects the restocks after a restore
+    reconciliation.py   corrects the restocks after a restore
 """

@@ -16,5 +16,5 @@ Read in this order::
     drafts.py      drafts a copy or an exchange from its original
     results.py     those drafts as the API returns them
     job.py         finishes the moves of payments, and the steps, that were interrupted
-    reconcile.py   corrects the restocks of exchanges after a restore
+    reconciliation.py  corrects the restocks of exchanges after a restore
 """

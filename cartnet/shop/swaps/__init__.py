@@ -18,5 +18,5 @@ Read in this order::
     shipping.py    checks that the new items suit the order's shipping
     handlers.py    begins a swap, and waits for its saga
     routes.py      checks the rights, and finds the order's shard
-    reconcile.py   corrects the swapped stock after a restore
+    reconciliation.py  corrects the swapped stock after a restore
 """

@@ -5,7 +5,7 @@ half-done one. Each is completed here with the inventory group's decision, as th
 shard's next leader would do.
 
 The inventory was copied after the shards, so its copy may be newer. Each feature has
-the rules that correct it in its own ``reconcile.py``. This module runs them in order.
+the rules that correct it in its ``reconciliation.py``. This module runs them in order.
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.shop.checkout import reconcile as checkouts
+from cartnet.shop.checkout import reconciliation as checkouts
 from cartnet.shop.checkout.stock_corrections import Withdrawal, shard_id_of, withdraw
 from cartnet.shop.checkout.tables import (
     RejectedAllocationRow,
     ShardProgressRow,
 )
-from cartnet.shop.kept_orders.reconcile import link_accounts
+from cartnet.shop.kept_orders.reconciliation import link_accounts
 from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders import rules as orders
@@ -32,10 +32,10 @@ from cartnet.shop.orders.tables import (
     ShardCountersRow,
 )
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
-from cartnet.shop.refunds import reconcile as refunds
+from cartnet.shop.refunds import reconciliation as refunds
 from cartnet.shop.restores import rules as reviews
-from cartnet.shop.staff_orders import reconcile as staff_orders
-from cartnet.shop.swaps import reconcile as swaps
+from cartnet.shop.staff_orders import reconciliation as staff_orders
+from cartnet.shop.swaps import reconciliation as swaps
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

@@ -31,7 +31,7 @@ from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.books import series
 from cartnet.shop.catalogue.tables import ReloadRow
-from cartnet.shop.checkout import reconcile as checkouts
+from cartnet.shop.checkout import reconciliation as checkouts
 from cartnet.shop.checkout.stock_corrections import Withdrawal, shard_id_of
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.machines.tables import IdempotencyKeyRow
@@ -39,7 +39,7 @@ from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import (
     InventoryCountersRow,
 )
-from cartnet.shop.refunds import reconcile as refunds
+from cartnet.shop.refunds import reconciliation as refunds
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings import rules as settings

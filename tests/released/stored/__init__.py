@@ -33,6 +33,6 @@ are::
     record.py      the recorded requests and responses
     rows.py        the rows of the replica files, and those that reopening changes
     killed.py      the killed shop's configuration, files and acknowledged orders
-    killing.py     the load on that shop, and its kill
+    killer.py      puts that shop under load, and kills it
     __main__.py    writes the archives
 """

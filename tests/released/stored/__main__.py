@@ -11,7 +11,7 @@ from typing import Final
 
 from tests.postgres import server as postgresql
 from tests.released import LATEST, extract
-from tests.released.stored.killing import write_killed
+from tests.released.stored.killer import write_killed
 from tests.released.stored.record import Record, install
 from tests.released.stored.releases import archive_path, write_archive
 from tests.released.stored.rows import record_changes, rows_in

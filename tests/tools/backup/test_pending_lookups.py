@@ -9,7 +9,7 @@ from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import BeginCheckout
-from cartnet.shop.checkout.reconcile import reallocate
+from cartnet.shop.checkout.reconciliation import reallocate
 from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.discounts import once
 from cartnet.shop.discounts.commands import PutDiscount

@@ -7,7 +7,7 @@ import pytest
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue.commands import ChangeItems, SharedChange
 from cartnet.shop.catalogue.details import TextField
-from cartnet.shop.checkout.reconcile import reallocate
+from cartnet.shop.checkout.reconciliation import reallocate
 from cartnet.shop.orders import rules as orders
 from cartnet.tools.backup.pending_orders import settle_orders
 from tests.shop.preorders.workshop import DATE

@@ -14,10 +14,10 @@ import pytest
 
 import cartnet
 from cartnet.shop.assembly.machines import machine_for
-from cartnet.shop.checkout import reconcile as checkouts
-from cartnet.shop.refunds import reconcile as refunds
-from cartnet.shop.staff_orders import reconcile as staff_orders
-from cartnet.shop.swaps import reconcile as swaps
+from cartnet.shop.checkout import reconciliation as checkouts
+from cartnet.shop.refunds import reconciliation as refunds
+from cartnet.shop.staff_orders import reconciliation as staff_orders
+from cartnet.shop.swaps import reconciliation as swaps
 from cartnet.tools.backup import pending_orders, reconcile
 
 TOP = Path(cartnet.__path__[0])

@@ -1,4 +1,4 @@
-"""Run a release under load, kill it, and archive its files."""
+"""Runs a release under load, kills it, and archives its files."""
 
 from __future__ import annotations
 

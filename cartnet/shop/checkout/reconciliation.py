@@ -48,8 +48,8 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.swap_history.reads import done_swaps, first_lines
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.refunds.reconcile import is_restocked_in_full
-from cartnet.shop.swaps.reconcile import record_swap
+from cartnet.shop.refunds.reconciliation import is_restocked_in_full
+from cartnet.shop.swaps.reconciliation import record_swap
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
