@@ -17,6 +17,7 @@ from cartnet.ops.backups.archive import open_backup
 from cartnet.replication.objects import group as groups
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.shop.accounts import other_shards
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.tables import AccountRow, ApiTokenRow, StaffMemberRow
 from cartnet.shop.accounts.totp import rules as totp
@@ -102,12 +103,16 @@ def carry_over(shop: ShopCopy, later: Iterable[LaterGroup], made_at: int) -> lis
     inventory = shop.inventory.objects.get(GroupRow, 1)
     assert inventory is not None, "every group has this row from the start"
     changes: list[str] = []
-    warnings: list[str] = []
+    done: list[_CarryOver] = []
     for source in sorted(later, key=lambda each: not each.has_credentials):
         if copy := shop.groups.get(source.name):
             step = _CarryOver(shop, copy, source, inventory.restored_at, made_at)
             changes += step.run()
-            warnings += step.warnings
+            done.append(step)
+    # Accounts come last, because they may have orders to erase on any shard.
+    for step in done:
+        changes += step.delete_accounts()
+    warnings = [warning for step in done for warning in step.warnings]
     if not changes:
         return list(dict.fromkeys(warnings))
     return [
@@ -120,6 +125,10 @@ def carry_over(shop: ShopCopy, later: Iterable[LaterGroup], made_at: int) -> lis
 
 def _describe(order: OrderRow) -> str:
     return f"order {order.number or '-'} ({order.order_id})"
+
+
+def _has_orders(copy: GroupCopy, username: str) -> bool:
+    return bool(copy.objects.select(OrderRow, "username = ? LIMIT 1", username))
 
 
 class _CarryOver:
@@ -138,9 +147,10 @@ class _CarryOver:
         made_at: int,
     ) -> None:
         self.warnings: list[str] = []
-        self._inventory, self._copy = shop.inventory, copy
+        self._inventory, self._shards, self._copy = shop.inventory, shop.shards, copy
         self._tables, self._later = copy.objects, later
         self._since, self._made_at = since, made_at
+        self._deleted_names: list[str] = []
         self._records: dict[Key, RevocationRow] = {}
         for row in later.rows(RevocationRow):
             key = row.subject, row.created_at
@@ -149,6 +159,7 @@ class _CarryOver:
                 self._records[key] = row
 
     def run(self) -> Iterator[str]:
+        """Apply all records, but leave the deletions to :meth:`delete_accounts`."""
         if self._copy is self._inventory:
             yield from self._revoke_tokens()
             yield from self._reduce_staff()
@@ -160,11 +171,18 @@ class _CarryOver:
         if self._records:
             for account in self._tables.select(AccountRow, "TRUE ORDER BY username"):
                 if self._has("account", account.username, account.created_at):
-                    yield from self._delete_account(account)
+                    self._deleted_names.append(account.username)
                 elif self._has("login", account.username, account.created_at):
                     yield from self._change_login(account)
         for record in self._records.values():
             self._tables.put(record)
+        self._tables.flush()
+
+    def delete_accounts(self) -> Iterator[str]:
+        """Repeat the accounts' deletions, once all shards have erased their orders."""
+        for name in self._deleted_names:
+            if account := self._tables.get(AccountRow, name):
+                yield from self._delete_account(account)
         self._tables.flush()
 
     def _has(self, kind: Kind, name: str, created_at: int) -> bool:
@@ -244,7 +262,7 @@ class _CarryOver:
                 )
                 continue
             deletion.anonymise(tables, now, [order])
-            if not self._has_orders(order.username):
+            if not _has_orders(self._copy, order.username):
                 released_names.forget(tables, order.username)
             yield f"erased the customer's data in {name}"
 
@@ -267,9 +285,6 @@ class _CarryOver:
                 self._tables.put(replace(order, contact=encoded))
                 yield f"removed the marketing consent from {_describe(order)}"
 
-    def _has_orders(self, username: str) -> bool:
-        return bool(self._tables.select(OrderRow, "username = ? LIMIT 1", username))
-
     def _delete_account(self, account: AccountRow) -> Iterator[str]:
         """Delete an account. If it still has orders, only end its access."""
         name, inventory = account.username, self._inventory.objects
@@ -277,7 +292,9 @@ class _CarryOver:
         if member is not None and member.created_at == account.created_at:
             inventory.remove(member)
             yield f"removed {name} from the staff"
-        if not self._has_orders(name):
+        alias = other_shards.alias_of(account)
+        has_kept_orders = any(_has_orders(shard, alias) for shard in self._shards)
+        if not (has_kept_orders or _has_orders(self._copy, name)):
             erase_user(self._tables, name)
             yield f"deleted the account {name}"
             return
