@@ -1,0 +1,1 @@
+"""Stories in which several features meet, up to an erasure or a restore."""

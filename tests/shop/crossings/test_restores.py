@@ -1,0 +1,89 @@
+"""A restore meets a drop, orders on invoice, and the erasure of their customer."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import pytest
+
+from cartnet.shop.orders import rules as orders
+from tests.shop.crossings.backups import back_up, restore
+from tests.shop.crossings.shop import BUYER, EMAIL, HOUR
+from tests.shop.refusals import code_of
+from tests.shop.staff_orders.entries import cancel, link
+
+pytestmark = pytest.mark.full
+
+
+def buy_bag(shop):
+    session = shop.session_of("cafe")
+    shop.ask("add_to_cart", session, item="kenya", quantity=1, text="Fine")
+    return shop.ask("checkout", session, **BUYER)
+
+
+def keep_order_on(shop, shard):
+    """Enter a guest's order on invoice on a shard, and let the café keep it."""
+    for _ in range(10):  # Staff cannot choose the shard.
+        order = shop.on_invoice()
+        if shop.groups[shard].query(partial(orders.by_id, order=order["id"])):
+            return shop.ask("keep_order", shop.cafe, **link(shop, order))
+        cancel(shop, order)
+        shop.staff("erase_guest", email=EMAIL)
+    raise AssertionError(f"no order came to {shard}")
+
+
+def test_drop_opens_again_with_its_sale_and_its_whole_stock(shop, tmp_path):
+    shop.announce_launch()
+    backup = back_up(shop, tmp_path)
+    shop.skip(HOUR)
+    lost = buy_bag(shop)
+
+    restore(shop, backup)
+    order = buy_bag(shop)
+
+    assert order["total"] == 1500 + 490
+    assert shop.get(order)["held_by"] == ["preorder:kenya"]
+    assert order["number"] > lost["number"]
+    assert shop.stocks() == (9, 10)
+
+
+def test_addition_and_exchange_during_the_backup_leave_no_trace(shop, tmp_path):
+    first = shop.on_invoice(user="cafe")
+
+    restore(shop, back_up(shop, tmp_path, meanwhile=lambda: shop.supply(first)))
+
+    assert (shop.stocks(), shop.books(first)) == ((7, 10), [])
+    shop.supply(first)
+    assert (shop.stocks(), shop.books(first)) == ((8, 8), [("invoice", 6490)])
+
+
+@pytest.mark.parametrize("shard", ["s1", "s2"])
+def test_deleted_account_stays_while_its_restored_debts_are_open(shop, tmp_path, shard):
+    first = keep_order_on(shop, shard)
+    _, added, free = shop.supply(first)
+    backup = back_up(shop, tmp_path)
+    shop.pay(first), shop.pay(added)
+    assert shop.delete_cafe() == []
+
+    report = restore(shop, backup)
+
+    assert "The account cafe was deleted later" in report
+    assert code_of(shop.session_of, "cafe") == "unauthenticated"
+    assert shop.get(free)["user"] == "~"
+    assert shop.delete_cafe() == [first["id"], added["id"]]
+    shop.pay(first), shop.pay(added)
+    assert shop.delete_cafe() == []
+    assert shop.tables_with("Quill", EMAIL) == {"documents"}
+
+
+@pytest.mark.parametrize("shard", ["s1", "s2"])
+def test_deleted_account_goes_again_with_its_finished_orders(shop, tmp_path, shard):
+    first = keep_order_on(shop, shard)
+    _, added, _ = shop.supply(first)
+    shop.pay(first), shop.pay(added)
+    backup = back_up(shop, tmp_path)
+    assert shop.delete_cafe() == []
+
+    assert "deleted the account cafe" in restore(shop, backup)
+
+    assert shop.tables_with("Quill", EMAIL) == {"documents"}

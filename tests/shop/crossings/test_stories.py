@@ -1,0 +1,13 @@
+"""Runs the shared stories on SQLite."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.shop.crossings.drop_cases import Launches
+from tests.shop.crossings.invoice_cases import Supplies
+
+
+@pytest.mark.full
+class TestStories(Launches, Supplies):
+    pass
