@@ -170,9 +170,9 @@ class _CarryOver:
             yield from self._remove_consents()
         if self._records:
             for account in self._tables.select(AccountRow, "TRUE ORDER BY username"):
-                if self._has("account", account.username, account.created_at):
+                if self._has_record("account", account.username, account.created_at):
                     self._deleted_names.append(account.username)
-                elif self._has("login", account.username, account.created_at):
+                elif self._has_record("login", account.username, account.created_at):
                     yield from self._change_login(account)
         for record in self._records.values():
             self._tables.put(record)
@@ -185,7 +185,8 @@ class _CarryOver:
                 yield from self._delete_account(account)
         self._tables.flush()
 
-    def _has(self, kind: Kind, name: str, created_at: int) -> bool:
+    def _has_record(self, kind: Kind, name: str, created_at: int) -> bool:
+        """Return whether a subject has a later revocation or erasure to apply."""
         return (hash_subject(kind, name), created_at) in self._records
 
     def _warn(self, text: str) -> None:
@@ -193,12 +194,12 @@ class _CarryOver:
 
     def _revoke_tokens(self) -> Iterator[str]:
         for token in self._tables.select(ApiTokenRow, "TRUE ORDER BY name"):
-            if self._has("token", token.session, token.created_at):
+            if self._has_record("token", token.session, token.created_at):
                 self._tables.remove(token)
                 yield f"revoked {'app key' if token.app_key else 'token'} {token.name}"
         # The webhooks' job tidies up after a listed webhook that has no row.
         for webhook in self._tables.select(WebhookRow, "TRUE ORDER BY id"):
-            if self._has("webhook", str(webhook.id), webhook.created_at):
+            if self._has_record("webhook", str(webhook.id), webhook.created_at):
                 self._tables.remove(webhook)
                 yield f"removed webhook {webhook.id} of {webhook.owner}"
 
@@ -210,7 +211,7 @@ class _CarryOver:
         }
         for member in self._tables.select(StaffMemberRow, "TRUE ORDER BY username"):
             key = member.username, member.created_at
-            if not self._has("staff", *key):
+            if not self._has_record("staff", *key):
                 continue
             kept = [
                 each for each in member.rights.split() if each in later.get(key, ())
@@ -227,7 +228,7 @@ class _CarryOver:
         tables = self._tables
         # A pending record stays, because some orders may still have its consent.
         for row in tables.select(UnsubscribeRow, "is_pending = 0 ORDER BY email"):
-            if self._has("unsubscribe", row.subject, row.last_number):
+            if self._has_record("unsubscribe", row.subject, row.last_number):
                 tables.remove(row)
                 daily_notices.remove(tables, daily_notices.UNSUBSCRIBED, row.email)
                 yield "erased an address from the list of unsubscribes"
@@ -241,18 +242,24 @@ class _CarryOver:
                 yield f"unsubscribed {row.email}"
 
     def _erase_orders(self) -> Iterator[str]:
+        """Anonymise the orders that were erased later, but only warn of open ones."""
         tables = self._tables
         subjects = {subject for subject, _ in self._records}
         tables.flush()
-        query = "SELECT log_index, order_id FROM orders WHERE username <> ? ORDER BY 1"
-        now = min(self._made_at, groups.time_at(tables, 0))
+        # An order that is erased already has the bare prefix as its username.
+        query = (
+            "SELECT log_index, order_id FROM orders"
+            " WHERE username <> ? ORDER BY log_index"
+        )
+        last_command_at = groups.time_at(tables, 0)
+        now = min(self._made_at, last_command_at)
         for index, id_ in self._copy.cursor.execute(query, (GUEST_PREFIX,)).fetchall():
             if hash_subject("order", id_) not in subjects:
                 continue
             order = tables.get(OrderRow, index)
             assert order is not None, "the query just returned this order"
             # A clone or a snapshot may have given this id to another order.
-            if order.placed_at and not self._has("order", id_, order.placed_at):
+            if order.placed_at and not self._has_record("order", id_, order.placed_at):
                 continue
             name = _describe(order)
             if guest_data.open_ids(tables, now, [order]):
@@ -271,11 +278,13 @@ class _CarryOver:
         self._tables.flush()
         query = (
             "SELECT log_index, order_id, placed_at FROM orders"
-            " WHERE contact LIKE '%marketing_consent%' ORDER BY 1"
+            " WHERE contact LIKE '%marketing_consent%' ORDER BY log_index"
         )
         for index, id_, placed_at in self._copy.cursor.execute(query).fetchall():
             key = id_, placed_at or 0
-            if not (self._has("consent", *key) or self._has("order", *key)):
+            if not (
+                self._has_record("consent", *key) or self._has_record("order", *key)
+            ):
                 continue
             order = self._tables.get(OrderRow, index)
             assert order is not None, "the query just returned this order"
