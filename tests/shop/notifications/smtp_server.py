@@ -8,6 +8,7 @@ import email.policy
 import socket
 import threading
 from email.message import EmailMessage
+from functools import partial
 from typing import Any, NamedTuple
 
 from aiosmtpd.smtp import SMTP, AuthResult
@@ -62,21 +63,19 @@ class SmtpServer:
         return [mail.recipient for mail in self.received]
 
     async def _serve(self, implicit_tls: Any, options: dict[str, Any]) -> None:
-        sessions: list[SMTP] = []
-
-        def session() -> SMTP:
-            sessions.append(SMTP(self, hostname="mail.example", **options))
-            return sessions[-1]
-
-        server = await asyncio.get_running_loop().create_server(
+        loop = asyncio.get_running_loop()
+        session = partial(SMTP, self, hostname="mail.example", **options)
+        server = await loop.create_server(
             session, sock=self._listener, ssl=implicit_tls
         )
         await asyncio.to_thread(self._stopping.wait)
-        server.close()
-        for each in sessions:
-            if isinstance(each.transport, asyncio.Transport):
-                each.transport.abort()
+        # A connection that was just accepted gets its transport in the next turn. It
+        # would leak if the server were already closed.
+        loop.remove_reader(self._listener)
         await asyncio.sleep(0)
+        server.close()
+        server.abort_clients()
+        await server.wait_closed()
 
     async def _scripted(self, server: Any, step: str, address: str) -> str | None:
         self.reached.append((step, address))
