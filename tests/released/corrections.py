@@ -36,6 +36,10 @@ INTENDED: Final[Sequence[Difference]] = [
     Difference(request="*sales*", at="*.notice_days", released="2", today="0"),
     # The preview's list of fields ends with scheduled_sale.
     Difference(request="*preview=true*", at="*preview.fields", released="*", today="*"),
+    # The preview offers five more encodings.
+    Difference(
+        request="*preview=true*", at="*preview.encodings", released="*", today="*"
+    ),
     # Withdrawn orders are put on hold by default.
     Difference(request="*", at="*.withdrawal_holds", released="False", today="True"),
     # The overview leaves out test payments, such as the one with Stripe's test key.
