@@ -142,6 +142,25 @@ def test_an_export_with_a_further_column_undoes_no_sale(shop) -> None:
     assert shop.stocks == {"tea": 13, "mug": 1}
 
 
+def test_a_delivery_note_neither_renames_nor_reprices(shop) -> None:
+    """A supplier's note has the supplier's names, and the prices that the shop pays."""
+    note = "tea,TEA BLK 100G,1.80,12\nmug,Mug,9.00,3\npot,Pot,7.00,4\n"
+    report = shop.import_text(f"SKU,Name,Price,Add stock\n{note}")
+    assert {item: (each.name, each.price) for item, each in shop.items.items()} == {
+        "tea": ("Tea", 400),
+        "mug": ("Mug", 900),
+        "pot": ("Pot", 700),
+    }
+    assert shop.stocks == {"tea": 17, "mug": 5, "pot": 4}
+    assert "details are kept for 1 item" in texts(report)
+
+
+def test_the_edits_of_an_export_apply_beside_a_delivery(shop) -> None:
+    header, _, tea = shop.export().decode("utf-8-sig").splitlines()
+    shop.import_text(f"{header},Add stock\n{tea.replace('Tea', 'Assam')},12\n")
+    assert (shop.items["tea"].name, shop.stocks["tea"]) == ("Assam", 17)
+
+
 def test_a_repeated_delivery_needs_a_consent_that_works_once(shop) -> None:
     shop.import_text(DELIVERY)
     refused = shop.try_import("Add stock;SKU\r\n3;mug\r\n12;tea\r\n")

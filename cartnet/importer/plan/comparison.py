@@ -378,7 +378,7 @@ class Comparison:
             if was_removed:
                 self._checker.findings.add(_BROUGHT_BACK, row)
             self.valid_rows += 1
-            item = self.delivery.keep_stock(row, old, item)
+            item = self.delivery.drop_other_cells(row, old, item)
             item = self._checker.adapt(row, old, item)
             item = self._checker.classify(row, old, item)
             if old is not None and self._has_options:

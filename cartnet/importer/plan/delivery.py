@@ -12,7 +12,9 @@ from msgspec.structs import replace
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_SHOWN_ITEMS_MAX, STOCK_MAX
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.plan.changes import changed_fields
 from cartnet.importer.plan.findings import Findings
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.deliveries import (
     DELIVERY_ITEMS_MAX,
     DeliveredLines,
@@ -24,13 +26,18 @@ if TYPE_CHECKING:
 
     from cartnet.importer.plan.report import Outcome
     from cartnet.importer.products.parsed_file import ParsedFile
-    from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.deliveries import DeliveredLine
     from cartnet.shop.catalogue.results import DescribedItem
 
 _STOCK_IGNORED: Final = Note(
     "The file adds stock, so its column of stock applies only to new products. The"
     " shop's own count is kept for {items}",
+    is_warning=True,
+)
+_DETAILS_IGNORED: Final = Note(
+    "The file adds stock, so its names, prices and other details apply only to new"
+    " products. To change existing ones, import it without adding stock. The shop's"
+    " details are kept for {items}",
     is_warning=True,
 )
 _UPGRADING: Final = Note(
@@ -138,22 +145,26 @@ class Delivery:
         self._is_retry = False
         self._refusal: Remark | None = None
 
-    def keep_stock(
+    def drop_other_cells(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> StagedItem:
-        """Drop the stock beside a column of additions, as it would undo later sales."""
-        is_counted = old is not None and old.track_stock and item.stock is not None
-        if not (
-            old
-            and is_counted
-            and self._parsed.has_column_of_additions
-            and self._is_upgraded
-        ):
+        """Drop the cells beside a column of additions, if the shop has the item.
+
+        A stock would undo later sales, and a delivery note has the supplier's names and
+        prices. The shop's own export loses only its stock.
+        """
+        if not (old and self._parsed.has_column_of_additions and self._is_upgraded):
             return item
-        edits = self._parsed.edits.get(str(row))
-        if item.stock != old.stock and (edits is None or "stock" in edits):
-            self.findings.add(_STOCK_IGNORED, row, f"{old.stock}, not {item.stock}")
-        return replace(item, stock=None)
+        if old.track_stock and item.stock is not None:
+            edits = self._parsed.edits.get(str(row))
+            if item.stock != old.stock and (edits is None or "stock" in edits):
+                self.findings.add(_STOCK_IGNORED, row, f"{old.stock}, not {item.stock}")
+            item = replace(item, stock=None)
+        if self._parsed.header.is_own_export:
+            return item
+        if changed_fields(old, item):
+            self.findings.add(_DETAILS_IGNORED, row)
+        return StagedItem(item.item)
 
     def quantity_of(self, row: int) -> int | None:
         """Return the number of units that a row adds, if it has one."""

@@ -93,8 +93,9 @@ quotes some words. If they look wrong, choose another ``encoding``.
     ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
     mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers.
 :column add_stock: A whole number of units to add to the stock, or to take away if it is
-    negative. Rows with the same SKU add up. If a file fills this column, its ``stock``
-    applies only to new products. Nothing is added to pre-orders and untracked items.
+    negative. Rows with the same SKU add up. If a file fills this column, its other
+    cells apply only to new products. In cartnet's own export, this holds only for
+    ``stock``. Nothing is added to pre-orders and untracked items.
 :column visible, hidden, track_stock, requires_shipping: Yes or no. The titles
     ``Published``, ``Active`` and ``Status`` mean ``visible``, and ``Archived`` means
     ``hidden``.
