@@ -103,6 +103,16 @@ def test_ambiguous_text_offers_the_other_reading(encoding, names):
     assert names in (read_names(data), read_names(data, notice.options["encoding"]))
 
 
+def test_a_reading_with_control_characters_is_not_offered():
+    """In ISO 8859, the byte of Windows's euro sign is a control character."""
+    names = "Espresso Müller 9 €, Äthiopien Sidamo, Rösterei Größenwahn, Zubehör"
+
+    (notice,) = parse(price_list(names, "cp1252")).notices
+
+    assert "read as Windows-1252" in notice.text
+    assert "\\u0080" not in notice.text
+
+
 def test_chosen_code_page_for_unicode_gets_a_warning():
     parsed = parse(price_list("Käse", "utf-8"), ImportOptions(encoding="cp1252"))
     assert [each.options for each in parsed.notices] == [{"encoding": "UTF-8"}]

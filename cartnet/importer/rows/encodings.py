@@ -60,6 +60,9 @@ _UNIT_AT_POUND_SIGN: Final = ("cp737", "cp866")
 _NON_LATIN_WORD: Final = re.compile(rb"(?:([\x80-\xff])(?!\1)){4}")
 """Matches four letters of another alphabet, but not a row of dashes or spaces."""
 
+_ISO_8859_CONTROL: Final = re.compile(rb"[\x80-\x9f]")
+"""Matches the bytes that no text in ISO 8859 has, such as Windows's euro sign."""
+
 _DISPLAY_NAMES: Final = {
     "utf-16-le": "UTF-16",
     "utf-16-be": "UTF-16",
@@ -255,6 +258,8 @@ def _find_doubt(excerpt: bytes, codec: str, rivals: list[str]) -> EncodingDoubt 
     words = [word for word in dict.fromkeys(_WORD.findall(text)) if not word.isascii()]
     if not words:
         return None
+    if _ISO_8859_CONTROL.search(excerpt):
+        rivals = [each for each in rivals if not each.startswith("iso8859")]
     rival = next((r for r in rivals if excerpt.decode(r, "replace") != text), None)
     if rival:
         words.sort(key=lambda word: read_as(rival, word) == word)
