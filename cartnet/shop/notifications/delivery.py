@@ -135,6 +135,8 @@ class SubscriberDelivery:
             await self._record(SubscriberRow(self._subscriber.name, 0))
             progress, feed_id = await self._read_progress()
         while progress is not None and not progress.stopped:
+            if feed_id is None:  # A new shop's feed gets its id before its first event.
+                _, feed_id = await self._read_progress()
             after = f"{feed_id}-{progress.place}" if progress.place else None
             events = deque(await self._orders.next(after))
             while events and not progress.stopped:

@@ -77,14 +77,14 @@ class DeliveryTests(SynchronousTestCase):
         self.delivery = self.start_delivery()
         self.market.run(1)
 
-    def start_delivery(self) -> SubscriberDelivery:
+    def start_delivery(self, log: list[Any] | None = None) -> SubscriberDelivery:
         """Start a delivery, as a newly elected leader does."""
         market = self.market
         shards = {name: market.clients[name] for name in ("s1", "s2")}
         ids = ShardIds(shards)
         orders = OrderFeed(market.clients["it"], ids, market.clock, TIMEOUT)
         self.addCleanup(orders.stop)
-        delivery = SubscriberDelivery(market.job_context(), self.subscriber, orders)
+        delivery = SubscriberDelivery(market.job_context(log), self.subscriber, orders)
         self.addCleanup(delivery.stop)
         return delivery
 
@@ -107,6 +107,19 @@ class DeliveryTests(SynchronousTestCase):
         self.assertEqual(self.subscriber.accepted, self.expected())
         self.assertEqual(len(self.subscriber.accepted), 5)
         self.assertEqual(self.state()["waiting"], 0)
+
+    def test_delivery_may_start_before_the_feed_has_an_id(self) -> None:
+        self.delivery.stop()
+        log: list[Any] = []
+        with mock.patch.object(deliveries, "group_id", return_value=None):
+            self.start_delivery(log)
+            self.market.run(1)
+
+        self.order()
+        self.market.run(2)
+
+        self.assertEqual(self.subscriber.accepted, self.expected())
+        self.assertEqual(log, [])
 
     def deliver_backlog(self, count: int) -> list[int]:
         """Start a delivery that is behind, and return the offsets that it records."""
