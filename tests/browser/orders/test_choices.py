@@ -203,6 +203,10 @@ def test_exchange_asks_for_a_choice(browsers, shop):
     click(modal, "Use the returned choice")
     expect(modal.get_by_label("Grind")).to_have_value("<b>Fine")
     modal.get_by_label("Grind").select_option("Whole")
+    modal.get_by_label("Units", exact=True).fill("2")
+    click(modal, "Continue")
+    expect(modal.get_by_role("alert")).to_have_text("Correct the marked fields.")
+    modal.get_by_label("Units", exact=True).fill("1")
     confirm(modal, "Continue")
     confirm(dialog(page, "even exchange"), "Create free order")
 

@@ -103,7 +103,7 @@ class UnitList {
 
   get isValid() {
     const fields = this.lines.flatMap(({ field, texts }) => [field, field.value > 0 && texts]);
-    return areValid(fields.filter(Boolean)) && this.units.length > 0;
+    return areValid(fields.filter(Boolean));
   }
 
   get text() {
@@ -148,6 +148,8 @@ export function openExchangeDialog(order, context) {
     confirmLabel: "Continue",
     send: async () => {
       if (!returned.isValid || !wanted.isValid)
+        throw new ApiError("bad_request", "Correct the marked fields.");
+      if (!returned.units.length || !wanted.units.length)
         throw new ApiError("bad_request", "Enter how many units the customer returns and gets.");
       const body = { returned: returned.units, lines: wanted.units };
       const id = encodeURIComponent(order.id);
