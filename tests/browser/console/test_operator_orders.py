@@ -179,7 +179,7 @@ def test_manual_payment(browsers: Browsers, shop: ShopHelper) -> None:
     )
     click_action(page, "Mark as paid …")
     modal = dialog(page, f"Mark order {order['number']} as paid?")
-    expect(modal).to_contain_text(f"If empty, it is “order {order['number']}”.")
+    expect(modal).to_contain_text("If empty, it names the order.")
     expect(modal).to_contain_text("the full 12.90")
     modal.get_by_label("Reference").fill("cash")
     modal.get_by_role("button", name="Mark as paid").click()

@@ -18,7 +18,7 @@ from tests.browser.order_pages import (
     order_row,
     printed_page_count,
 )
-from tests.browser.shops import BERLIN, run_own_shop
+from tests.browser.shops import BERLIN, change_settings, run_own_shop
 
 PHONE = 390
 GRIND = {"label": "Grind", "choices": ["Whole", "Filter"]}
@@ -145,6 +145,23 @@ def test_fifteen_transfers_take_at_most_twenty_steps(browsers, shop):
     for order in arrived:
         assert reference(shop, order) == f"order {order['number']}"
     assert reference(shop, waiting) is None
+
+
+def test_the_default_reference_is_in_the_shops_language(browsers, shop, request):
+    change_settings(shop, {"language": "de"})
+    request.addfinalizer(lambda: change_settings(shop, {"language": "en"}))
+    ticked, opened = enter(shop), enter(shop)
+    page = open_page(browsers, shop, "orders?show=unpaid")
+
+    button(open_payments(page, ticked), "Mark as paid").click()
+    expect(page.get_by_text("1 order marked as paid.").first).to_be_visible()
+    order_row(page, opened).get_by_role("link").click()
+    click_action(page, "Mark as paid")
+    button(dialog(page, "as paid?"), "Mark as paid").click()
+    expect(page.get_by_role("dialog")).to_have_count(0)
+
+    for order in ticked, opened:
+        assert reference(shop, order) == f"Bestellung {order['number']}"
 
 
 def test_orders_that_changed_meanwhile_are_listed(browsers, shop):
@@ -325,6 +342,30 @@ def test_a_parcel_ships_straight_from_to_pack(browsers, shop):
     expect(page.get_by_text("3 orders shipped.").first).to_be_visible()
     expect(page.locator("tr[data-order]")).to_have_count(2)
     expect(order_row(page, other)).to_be_visible()
+
+
+def test_shipping_packed_orders_names_the_pickups_among_them(browsers, shop):
+    orders = _, pickup = sell(shop), sell(shop, shipping_method="store")
+    for order in orders:
+        call(shop, "mark_order", order, delivery="packed")
+    page = open_page(browsers, shop, "orders?show=packed")
+
+    for order in orders:
+        box(page, order).check()
+    button(page, "Mark as shipped …").click()
+
+    expect(dialog(page, "Ship 2 orders?")).to_contain_text(
+        f"This marks order {pickup['number']} as collected"
+    )
+
+
+def test_an_empty_address_file_is_announced(browsers, shop):
+    call(shop, "mark_order", sell(shop), delivery="packed")
+    page = open_page(browsers, shop, "orders?show=packed")
+
+    button(page, "Download addresses").click()
+
+    expect(dialog(page, "Download addresses")).to_contain_text("no orders to pack")
 
 
 def test_a_packer_picks_and_ships_but_marks_nothing_as_paid(browsers, shop):

@@ -33,14 +33,15 @@ export function awaitsConfirmation(/** @type {Api.Order} */ order) {
  * Open the dialog that marks the selected orders as paid, as far as they await that.
  *
  * @param {Api.Order[]} selected
+ * @param {Parameters<typeof defaultReference>[1]} shop
  * @param {(orders: Api.Order[], action: (order: Api.Order) => Promise<unknown>) =>
  *   Promise<unknown[]>} applyToEach lists the failures, and resolves to the other results
  */
-export function openPaymentsDialog(selected, applyToEach) {
+export function openPaymentsDialog(selected, shop, applyToEach) {
   const orders = selected.filter(awaitsConfirmation);
   const others = selected.filter((order) => !orders.includes(order));
   const reference = new TextField("reference", "Reference", {
-    hint: `Visible to the customers. If empty, each gets its own, such as “${defaultReference(orders[0])}”.`,
+    hint: "Visible to the customers. If empty, each gets its own, which names the order.",
     maxlength: CONTACT_CHARACTERS_MAX,
     spellcheck: "false",
   });
@@ -58,8 +59,8 @@ export function openPaymentsDialog(selected, applyToEach) {
     confirmLabel: "Mark as paid",
     send: () => {
       const typed = reference.value;
-      return applyToEach(orders, (order) =>
-        confirmPayment(order, typed ?? defaultReference(order)),
+      return applyToEach(orders, async (order) =>
+        confirmPayment(order, typed ?? (await defaultReference(order, shop))),
       );
     },
     done: (/** @type {unknown[]} */ paid) => {

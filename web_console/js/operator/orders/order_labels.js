@@ -2,6 +2,8 @@
 
 import { ALIAS_PREFIX, GUEST_PREFIX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
+import { inLanguage } from "../../lib/i18n.js";
+import { paymentReference } from "../../lib/invoice.js";
 import { isOverdue, isOwedOnInvoice } from "../../lib/invoice_terms.js";
 import { isOwnMethod } from "../../lib/own_method.js";
 import { distinctHolds, holdsOf, partnersOf, textsOf } from "./shipping_holds.js";
@@ -307,9 +309,16 @@ export function orderName(/** @type {Pick<Api.Order, "id" | "number">} */ { numb
   return String(number ?? id);
 }
 
-/** Return the reference that a payment gets unless staff type another. */
-export function defaultReference(/** @type {Api.Order} */ order) {
-  return `order ${orderName(order)}`;
+/**
+ * Resolve to the reference that a payment gets unless staff type another. It is the one that the
+ * customer is asked to give, in the shop's language.
+ *
+ * @param {Api.Order} order @param {{ info: { language?: string | null } }} shop
+ * @returns {Promise<string>}
+ */
+export function defaultReference(order, shop) {
+  const create = () => paymentReference(order).reference;
+  return inLanguage(shop.info.language ?? "en", create).catch(create);
 }
 
 /** Put the buyer's company, which a bank statement shows, before the customer's name. */

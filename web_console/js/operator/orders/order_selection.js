@@ -31,8 +31,8 @@ export class OrderSelection {
    * @param pickButton the button that prints the pick list
    * @param reload an async function that reloads the order list
    */
-  constructor({ slips, account, mainButton, pickButton }, reload) {
-    Object.assign(this, { slips, account, mainButton, pickButton, reload });
+  constructor({ shop, slips, account, mainButton, pickButton }, reload) {
+    Object.assign(this, { shop, slips, account, mainButton, pickButton, reload });
     this.all = h("input", {
       type: "checkbox",
       onchange: () => this.select(this.#orders, this.all.checked),
@@ -182,7 +182,7 @@ export class OrderSelection {
     if (!notice) return;
     openShippingDialog(orders, {
       title: `Ship ${plural(orders.length, "order")}?`,
-      notice: [partnerWarning(orders), pickupWarning(pickups), notice],
+      notice: [partnerWarning(orders), pickupWarning(pickups), collectionWarning(orders), notice],
       description:
         "Customers will see that their order has shipped, and get an email if email is set up. " +
         `You can add a tracking number on each order's page. ${describeBilling(orders)}`,
@@ -196,7 +196,9 @@ export class OrderSelection {
 
   #pay() {
     if (this.busy) return;
-    openPaymentsDialog(this.selected, (orders, action) => this.#applyToEach(orders, action));
+    openPaymentsDialog(this.selected, this.shop, (orders, action) =>
+      this.#applyToEach(orders, action),
+    );
   }
 
   /** Clean up when the user leaves the order list. */
@@ -268,4 +270,10 @@ function isToBeFetched({ status, delivery = "open" }) {
 function pickupWarning(orders) {
   const text = `Mark ${listOrders(orders)} as packed instead, which means ready to collect.`;
   return orders.length > 0 && warningNotice("Pickups are not included", text);
+}
+
+function collectionWarning(orders) {
+  const pickups = orders.filter(isPickup);
+  const text = `This marks ${listOrders(pickups)} as collected. Untick any that is still waiting.`;
+  return pickups.length > 0 && warningNotice("Pickups are included", text);
 }

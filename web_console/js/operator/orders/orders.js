@@ -91,7 +91,8 @@ export class Orders {
     this.withdrawals = openWithdrawalsNotice();
     this.exchanges = new UnsettledExchanges();
     this.#makeActions();
-    const parts = { slips, account, mainButton: this.mainButton, pickButton: this.pickButton };
+    const { mainButton, pickButton } = this;
+    const parts = { shop, slips, account, mainButton, pickButton };
     this.selection = new OrderSelection(parts, () => this.#load(this.pages.loadedSize));
     this.#makeTable();
     const todos = [this.withdrawals, this.exchanges, this.backlog, this.heldBack];

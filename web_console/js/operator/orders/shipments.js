@@ -122,6 +122,11 @@ export async function prepareAddressDialog(selected, method, account) {
     : read.filter((order) => (order.test || holdsOf(order).length) && !order.tracking);
   const warnings = [
     await loadWithdrawalWarnings(account, read),
+    read.length === 0 &&
+      warningNotice(
+        "There are no orders to pack",
+        "To download the addresses of other orders, such as packed ones, tick them first.",
+      ),
     isPartial &&
       warningNotice(
         `These warnings cover only the newest ${plural(read.length, "order")}`,

@@ -64,7 +64,7 @@ function extendPayment(order, done, { shop }) {
 }
 
 /** @type {Run} */
-function confirmPayment(order, done) {
+function confirmPayment(order, done, { shop }) {
   const notice = h("div", { role: "alert" });
   const another = new CheckboxField("another_payment", "This is another payment, to be refunded");
   const showSuccessor = (/** @type {import("../order_copies.js").RelatedOrder=} */ successor) => {
@@ -91,22 +91,23 @@ function confirmPayment(order, done) {
       new TextField("reference", "Reference", {
         hint:
           "For example, the transaction number or “cash”. Visible to the customer. " +
-          `If empty, it is “${defaultReference(order)}”.`,
+          "If empty, it names the order.",
         maxlength: CONTACT_CHARACTERS_MAX,
         spellcheck: "false",
       }),
       another,
     ],
     confirmLabel: "Mark as paid",
-    send: ({ reference = defaultReference(order), ...values }, options) =>
-      updateOrder(order, "payment", { ...payment, reference, ...values }, options).catch(
-        (error) => {
-          if (error.details?.reason !== "already_replaced") throw error;
-          showSuccessor({ id: error.details.successor, number: error.details.number });
-          const problem = "Nothing was recorded. Tick the box only if the customer has paid twice.";
-          throw new ApiError("conflict", problem, { details: { field: another.name } });
-        },
-      ),
+    async send({ reference, ...values }, options) {
+      reference ??= await defaultReference(order, shop);
+      const body = { ...payment, reference, ...values };
+      return updateOrder(order, "payment", body, options).catch((error) => {
+        if (error.details?.reason !== "already_replaced") throw error;
+        showSuccessor({ id: error.details.successor, number: error.details.number });
+        const problem = "Nothing was recorded. Tick the box only if the customer has paid twice.";
+        throw new ApiError("conflict", problem, { details: { field: another.name } });
+      });
+    },
     done: onSuccess(order, "marked as paid", done),
   });
 }
