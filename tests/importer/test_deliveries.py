@@ -155,6 +155,20 @@ def test_a_delivery_note_neither_renames_nor_reprices(shop) -> None:
     assert "details are kept for 1 item" in texts(report)
 
 
+def test_a_delivery_note_may_name_a_product_once_for_all_its_variants(shop) -> None:
+    rows = "s,Shirt,S,5.00,1\nm,,M,6.00,2\n"
+    shop.import_text(f"SKU,Name,Size,Price,Stock\n{rows}", "option=Size")
+    report = shop.import_text(f"SKU,Name,Size,Price,Add stock\n{rows}", "option=Size")
+    assert (shop.stocks["s"], shop.stocks["m"]) == (2, 4)
+    assert not any(each.warning for each in report.notices)
+
+
+def test_a_delivery_that_replaces_the_catalogue_keeps_its_own_items(shop) -> None:
+    shop.import_text("SKU,Name,Price,Add stock\ntea,TEA,1.80,12\n", replace=True)
+    (tea,) = shop.items.values()
+    assert (tea.name, tea.price, tea.stock) == ("Tea", 400, 17)
+
+
 def test_the_edits_of_an_export_apply_beside_a_delivery(shop) -> None:
     header, _, tea = shop.export().decode("utf-8-sig").splitlines()
     shop.import_text(f"{header},Add stock\n{tea.replace('Tea', 'Assam')},12\n")

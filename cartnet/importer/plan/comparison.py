@@ -378,31 +378,9 @@ class Comparison:
             if was_removed:
                 self._checker.findings.add(_BROUGHT_BACK, row)
             self.valid_rows += 1
-            item = self.delivery.drop_other_cells(row, old, item)
-            item = self._checker.adapt(row, old, item)
-            item = self._checker.classify(row, old, item)
-            if old is not None and self._has_options:
-                item = self._keep_identity(row, old, item)
-            if is_stock_ignored(old, item):
-                self._untracked.add(row, row)
-            if self._has_markdown_column and is_markdown_outdated(old, item):
-                self._outdated_markdown.add(row, row)
-            item = self._keep_tracking(row, old, item)
-            if self._drops_old_cells:
-                item = self.old_cells.drop(row, old, item)
-            item = self._checker.update_sale(row, item, is_upgraded=self._is_upgraded)
-            item = self._offer_net_content(row, old, item)
-            changes = changed_fields(old, item)
-            if old is not None and "price" in changes and self._matches_chosen_names:
-                self._repriced_by_name.add(row, row)
-            if old is not None and "name" in changes and self._is_demo:
-                self._renamed_demo_items.add(row, row)
-            elif old is not None and old.price:
-                self.prices.add(row, old.price, item.price)
-            if changes:
-                self._checker.check(row, old, changes)
-            if old is not None and "group" in changes:
-                self.regrouped.add(row, old.group, changes["group"])
+            item = self.delivery.keep_stock(row, old, item)
+            may_change = self.delivery.admits_changes(row, old, item)
+            changes = self._find_changes(row, old, item) if may_change else {}
             units = self.delivery.quantity_of(row)
             if old is None and units is not None:
                 changes.setdefault("stock", 0)
@@ -414,6 +392,36 @@ class Comparison:
             if units is not None:
                 outcome = _outcome(item.item, old, changes, self._decimals)
                 self.delivery.add(row, old, changes, outcome)
+
+    def _find_changes(
+        self, row: int, old: DescribedItem | None, item: StagedItem
+    ) -> dict[str, Any]:
+        """Return the fields that a row changes, and note what the report must say."""
+        item = self._checker.adapt(row, old, item)
+        item = self._checker.classify(row, old, item)
+        if old is not None and self._has_options:
+            item = self._keep_identity(row, old, item)
+        if is_stock_ignored(old, item):
+            self._untracked.add(row, row)
+        if self._has_markdown_column and is_markdown_outdated(old, item):
+            self._outdated_markdown.add(row, row)
+        item = self._keep_tracking(row, old, item)
+        if self._drops_old_cells:
+            item = self.old_cells.drop(row, old, item)
+        item = self._checker.update_sale(row, item, is_upgraded=self._is_upgraded)
+        item = self._offer_net_content(row, old, item)
+        changes = changed_fields(old, item)
+        if old is not None and "price" in changes and self._matches_chosen_names:
+            self._repriced_by_name.add(row, row)
+        if old is not None and "name" in changes and self._is_demo:
+            self._renamed_demo_items.add(row, row)
+        elif old is not None and old.price:
+            self.prices.add(row, old.price, item.price)
+        if changes:
+            self._checker.check(row, old, changes)
+        if old is not None and "group" in changes:
+            self.regrouped.add(row, old.group, changes["group"])
+        return changes
 
     def _offer_net_content(
         self, row: int, old: DescribedItem | None, item: StagedItem

@@ -14,7 +14,6 @@ from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.changes import changed_fields
 from cartnet.importer.plan.findings import Findings
-from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.deliveries import (
     DELIVERY_ITEMS_MAX,
     DeliveredLines,
@@ -26,6 +25,7 @@ if TYPE_CHECKING:
 
     from cartnet.importer.plan.report import Outcome
     from cartnet.importer.products.parsed_file import ParsedFile
+    from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.deliveries import DeliveredLine
     from cartnet.shop.catalogue.results import DescribedItem
 
@@ -36,8 +36,8 @@ _STOCK_IGNORED: Final = Note(
 )
 _DETAILS_IGNORED: Final = Note(
     "The file adds stock, so its names, prices and other details apply only to new"
-    " products. To change existing ones, import it without adding stock. The shop's"
-    " details are kept for {items}",
+    " products. To change existing ones, import a copy without its quantities. The"
+    " shop's details are kept for {items}",
     is_warning=True,
 )
 _UPGRADING: Final = Note(
@@ -145,26 +145,35 @@ class Delivery:
         self._is_retry = False
         self._refusal: Remark | None = None
 
-    def drop_other_cells(
+    @property
+    def _has_column(self) -> bool:
+        """True if the file fills a column of additions, and the shop can add them."""
+        return self._parsed.has_column_of_additions and self._is_upgraded
+
+    def keep_stock(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> StagedItem:
-        """Drop the cells beside a column of additions, if the shop has the item.
+        """Drop the stock beside a column of additions, as it would undo later sales."""
+        if not (self._has_column and old and old.track_stock) or item.stock is None:
+            return item
+        edits = self._parsed.edits.get(str(row))
+        if item.stock != old.stock and (edits is None or "stock" in edits):
+            self.findings.add(_STOCK_IGNORED, row, f"{old.stock}, not {item.stock}")
+        return replace(item, stock=None)
 
-        A stock would undo later sales, and a delivery note has the supplier's names and
-        prices. The shop's own export loses only its stock.
+    def admits_changes(
+        self, row: int, old: DescribedItem | None, item: StagedItem
+    ) -> bool:
+        """Return whether a row's other cells apply to its item. Warn if any is lost.
+
+        A delivery note has the supplier's names and prices, so they apply only to new
+        items. Those of the shop's own export always do.
         """
-        if not (old and self._parsed.has_column_of_additions and self._is_upgraded):
-            return item
-        if old.track_stock and item.stock is not None:
-            edits = self._parsed.edits.get(str(row))
-            if item.stock != old.stock and (edits is None or "stock" in edits):
-                self.findings.add(_STOCK_IGNORED, row, f"{old.stock}, not {item.stock}")
-            item = replace(item, stock=None)
-        if self._parsed.header.is_own_export:
-            return item
+        if not (self._has_column and old) or self._parsed.header_at(row).is_own_export:
+            return True
         if changed_fields(old, item):
             self.findings.add(_DETAILS_IGNORED, row)
-        return StagedItem(item.item)
+        return False
 
     def quantity_of(self, row: int) -> int | None:
         """Return the number of units that a row adds, if it has one."""
