@@ -235,8 +235,8 @@ export class ProductForm {
       values.includes(null) ||
       !this.#checkVariants(kept) ||
       !isStockSettled ||
-      !this.#checkOverwrites(shared, values) ||
-      !(await this.shared.categories.checkCurrent())
+      !(await this.shared.categories.checkCurrent()) ||
+      !this.#checkOverwrites(shared, values)
     ) {
       this.card.revealErrors();
       const invalid = this.element.querySelector("[aria-invalid]");
