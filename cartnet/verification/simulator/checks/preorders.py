@@ -5,6 +5,9 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.verification.workload.clerks.maker import ITEM
 
 if TYPE_CHECKING:
@@ -15,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 _WAITING = "SELECT order_id, delivery FROM orders WHERE held_by LIKE '%preorder:%'"
-_LINES = """SELECT order_id, log_index, item, preorder_date, texts, choice_label
+_LINES = """SELECT order_id, log_index, item, preorder_date, texts, {label}
     FROM orders JOIN order_lines USING (log_index) WHERE placed_at NOT NULL"""
 
 
@@ -77,7 +80,10 @@ def check_lines(
     model: ShardModel, inventory: InventoryModel, cursor: Any, tally: Tally
 ) -> None:
     """Compare each line with the item that was sold, and the texts that were sent."""
-    for name, index, item, date, stored, label in cursor.execute(_LINES).fetchall():
+    # A shard that was just added may not have reached the format with this column.
+    has_labels = group.version(Tables(cursor)) >= versions.V15
+    query = _LINES.format(label="choice_label" if has_labels else "NULL")
+    for name, index, item, date, stored, label in cursor.execute(query).fetchall():
         order, key = model.orders.known[name], (model.group_id or "", index)
         texts = {each["text"]: each["quantity"] for each in json.loads(stored or "[]")}
         sent: dict[str, int] = {} if order.is_erased else order.texts.get(item, {})
