@@ -56,7 +56,8 @@ def test_staff_permission_is_granted_and_revoked(
 
     owner.get_by_role("button", name=f"Remove {packer} from the staff").click()
     owner.get_by_role("dialog").get_by_role("button", name="Remove").click()
-    expect(owner.get_by_text("No staff yet.")).to_be_visible()
+    expect(owner.get_by_role("dialog")).to_have_count(0)
+    expect(staff.get_by_text(packer)).to_have_count(0)  # Other tests' staff may stay.
     page.reload()
     expect(page.get_by_text("This page is for staff only")).to_be_visible()
 
