@@ -20,6 +20,8 @@ def test_staff_permission_is_granted_and_revoked(
     They lose access when the owner removes them.
     """
     browsers.allow_error("40[34]")
+    for member in shop.operator.call("list_staff")["staff"]:  # From earlier tests.
+        shop.operator.call("put_staff", {"user": member["user"], "rights": []})
     item = shop.put_item(shop.unique_name("LAMP"), "Desk lamp")
     packer, buyer = shop.create_account("packer"), shop.create_account("buyer")
     with shop.customer(buyer) as customer:
@@ -56,8 +58,7 @@ def test_staff_permission_is_granted_and_revoked(
 
     owner.get_by_role("button", name=f"Remove {packer} from the staff").click()
     owner.get_by_role("dialog").get_by_role("button", name="Remove").click()
-    expect(owner.get_by_role("dialog")).to_have_count(0)
-    expect(staff.get_by_text(packer)).to_have_count(0)  # Other tests' staff may stay.
+    expect(owner.get_by_text("No staff yet.")).to_be_visible()
     page.reload()
     expect(page.get_by_text("This page is for staff only")).to_be_visible()
 
