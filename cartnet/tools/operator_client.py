@@ -120,6 +120,7 @@ class OperatorClient[T: Transport = Transport]:
         self._pause = pause
         self._monotonic = monotonic
         self._is_interrupted = False
+        self._login_count = 0
 
     async def call(self, name: str, args: Mapping[str, Any]) -> msgspec.Raw:
         """Make one call, and return its JSON response.
@@ -203,9 +204,10 @@ class OperatorClient[T: Transport = Transport]:
         """
         deadline = self._monotonic() + STALL_SECONDS_MAX
         while True:
-            done_before = len(done)
+            done_before, login = len(done), self._login_count
             try:
                 await self._log_in()
+                login = self._login_count
                 return await attempt()
             except (ApiError, OSError) as error:
                 if not self._may_retry(error):
@@ -216,7 +218,8 @@ class OperatorClient[T: Transport = Transport]:
                 if self._monotonic() >= deadline:
                     raise
                 code = error.code if isinstance(error, ApiError) else None
-                if code == "unauthenticated":
+                # A concurrent call may have replaced the refused session already.
+                if code == "unauthenticated" and login == self._login_count:
                     self.transport.is_logged_in = False
                 self.transport.fail_over()
                 if seconds := _retry_after(error):
@@ -251,6 +254,7 @@ class OperatorClient[T: Transport = Transport]:
                     f"{self.transport.address}: {problem}: {one_line(error.message)}"
                 ) from None
             self.transport.is_logged_in = True
+            self._login_count += 1
             if self._retries == "after_login":
                 self._retries = "always"
 

@@ -145,6 +145,22 @@ class OperatorClientTests(TestCase):
         self.assertEqual(self.console.requests.count(LOGIN), 2)
         self.assertEqual(self.console.requests[-3:], [*["GET items"] * 2, LOGOUT])
 
+    async def test_late_refusal_does_not_discard_a_newer_session(self) -> None:
+        client = console_client(reactor, self.url, PASSWORD, 30, "always")
+        await client.call("list_items", {})
+        self.console.session += 1
+
+        async def send_and_be_overtaken(calls: Any) -> Any:
+            patch.restore()
+            refusal = await client.transport.send_all(calls)
+            await client.call("list_items", {})
+            return refusal
+
+        patch = self.patch(client.transport, "send_all", send_and_be_overtaken)
+        await run_and_close(client, client.call("list_items", {}))
+
+        self.assertEqual(self.console.requests.count(LOGIN), 2)
+
     @pytest.mark.full
     async def test_interrupt_cancels_the_import_job(self) -> None:
         folder = Path(self.mktemp())
