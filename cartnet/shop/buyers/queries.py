@@ -26,7 +26,7 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.search import slices
-from cartnet.shop.orders.search.conditions import containing, may_mention
+from cartnet.shop.orders.search.conditions import containing, may_mention, with_phrase
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.orders.tables import (
     IS_TEST_ORDER,
@@ -63,10 +63,13 @@ _IS_PAID: Final = f"""status IS NULL AND COALESCE(
     FROM payments AS p WHERE p.log_index = orders.log_index),
   {{is_trial}} = 0 AND {PAYMENT_METHOD} IS NULL)"""
 
-_SOURCE: Final = f"""placed_at, log_index, contact, found_by, CASE
+_SOURCE: Final = f"""placed_at, log_index, contact,
+  CASE WHEN {{is_mentioned}} THEN 1 ELSE 0 END, CASE
   WHEN delivery IN ('shipped', 'returned') OR {_IS_PAID} THEN 2
   WHEN status = 'cancelled' THEN 0 ELSE 1 END"""
-"""The columns of a :class:`Source`. The last one is its trust."""
+"""The columns of a :class:`Source`. The last two are whether its contact has the search
+text, and its trust.
+"""
 
 _OF_BUYER: Final = f"""SELECT {_SOURCE}, currency, decimals, CASE WHEN {_IS_PAID}
   THEN total - (SELECT COALESCE(SUM(amount), 0) FROM refunds
@@ -131,12 +134,13 @@ class _Search:
     """A search text. If it is empty, it matches every contact."""
 
     def __init__(self, text: str | None) -> None:
-        self.text = contacts.normalise((text or "").strip())
+        self.text = (text or "").strip()
+        self.sql, self.values = with_phrase(self.text) if self.text else ("TRUE", [])
         self._ending = contacts.phone_ending(self.text)
 
-    def matches(self, contact: contacts.StoredContact, found_by: str | None) -> bool:
-        is_mentioned = self.text in (found_by or "")
-        return is_mentioned or contacts.has_phone(contact, self._ending)
+    def matches(self, contact: contacts.StoredContact, mentions: int) -> bool:
+        """:param mentions: 1 if the contact's order meets ``sql``, and otherwise 0."""
+        return bool(mentions) or contacts.has_phone(contact, self._ending)
 
 
 def list_last_orders(tables: Tables, args: calls.FindBuyersArgs) -> LastOrders:
@@ -163,18 +167,18 @@ def _list_matches(
     own_id = group.group_id(tables) or ""
     indexes, end = slices.read(tables, [], {"TRUE": may_mention(search.text)}, before)
     among = padded(indexes or [0])
-    source = _SOURCE.format(is_trial=trial_column(tables))
+    source = _SOURCE.format(is_mentioned=search.sql, is_trial=trial_column(tables))
     tables.cursor.execute(
         f"SELECT {source}, buyer_email FROM orders"
         f" WHERE log_index IN ({', '.join('?' * len(among))})",
-        among,
+        [*search.values, *among],
     )
     rows = sorted(tables.cursor.fetchall(), reverse=True)
     buyers: dict[str, tuple[OrderPosition, str]] = {}
     others: dict[object, Source] = {}
-    for at, index, encoded, found_by, trust, email in rows:
+    for at, index, encoded, mentions, trust, email in rows:
         contact = contacts.decode_stored(encoded)
-        if not search.matches(contact, found_by):
+        if not search.matches(contact, mentions):
             continue
         position = OrderPosition(at, own_id, index)
         if email:
@@ -191,11 +195,12 @@ def list_orders(tables: Tables, args: calls.BuyerOrdersArgs) -> BuyerOrders:
     own_id, after, search = group.group_id(tables) or "", args.after, _Search(args.text)
     orders: list[BuyerOrder] = []
     sources, last_matches, size, is_full = defaultdict(list), {}, 0, False
-    sql = _OF_BUYER.format(is_trial=trial_column(tables))
+    sql = _OF_BUYER.format(is_mentioned=search.sql, is_trial=trial_column(tables))
     for email in args.emails:
-        tables.cursor.execute(sql, (email, *after, _ORDERS_PER_READ - len(orders)))
+        limit = _ORDERS_PER_READ - len(orders)
+        tables.cursor.execute(sql, (*search.values, email, *after, limit))
         rows = tables.cursor.fetchall()
-        for at, index, encoded, found_by, trust, code, decimals, spent in rows:
+        for at, index, encoded, mentions, trust, code, decimals, spent in rows:
             row = OrderRow(index, "", "", currency=code, decimals=decimals)
             position = OrderPosition(at, own_id, index)
             contact = contacts.decode_stored(encoded)
@@ -203,7 +208,7 @@ def list_orders(tables: Tables, args: calls.BuyerOrdersArgs) -> BuyerOrders:
             currency = stored_currency(tables, row)
             orders.append(BuyerOrder(position, email, contact.name, currency, amount))
             sources[email].append(Source(trust, position, of_contact(contact)))
-            if search.matches(contact, found_by):
+            if search.matches(contact, mentions):
                 last_matches[email] = position
             size += len(encoded.encode())
             is_full = len(orders) == _ORDERS_PER_READ or size > _CONTACT_BYTES_PER_READ

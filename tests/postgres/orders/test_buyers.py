@@ -59,7 +59,7 @@ def measure(cost_of, tables):
     own = queries.list_orders(observed, BuyerOrdersArgs(("b101", "none", "regular")))
     assert own.has_more
     queries.list_orders(observed, BuyerOrdersArgs(("regular",), (newest - 3_000, 0)))
-    for text in ("ada", "030 1234567"):
+    for text in ("ada", "mueller", "030 1234567"):
         assert queries.list_last_orders(observed, FindBuyersArgs(text)).next
     assert queries.match_accounts(observed, MatchAccountsArgs("nobody", "u")).next
     args = OrderKeysArgs(statuses=("processing",), modified_since=1)

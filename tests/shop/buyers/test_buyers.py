@@ -132,6 +132,20 @@ def test_whole_address_finds_only_its_buyer(shop):
     assert emails(shop, text="nobody@example.com") == emails(shop, text="%") == []
 
 
+def test_umlauts_are_found_in_either_spelling(shop):
+    for number, name in enumerate(["Jörg Müller", "Eva Mueller", "Jorge Muller"]):
+        buy(shop, f"{number}@example.com", name)
+        shop.run(1)
+
+    def names(text):
+        return [buyer["name"] for buyer in all_buyers(shop, text=text)]
+
+    assert names("mueller") == ["Eva Mueller", "Jörg Müller"]
+    assert names("Müller") == ["Jorge Muller", "Eva Mueller", "Jörg Müller"]
+    assert names("muller") == ["Jorge Muller", "Jörg Müller"]
+    assert names("joerg") == names("Joerg Mueller") == ["Jörg Müller"]
+
+
 def test_longest_address_is_found(shop):
     email = f"{'a' * 64}@{('b' * 61 + '.') * 3}com"
     buy(shop, email)

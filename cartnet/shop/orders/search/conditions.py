@@ -189,8 +189,7 @@ def with_digits(digits: str) -> Sql:
 def may_mention(typed: str) -> Sql:
     """Select the contacts that have a text, or may have it as their phone number."""
     ending = contacts.phone_ending(typed)
-    by_part = _MENTIONS, [containing(normalise(typed))]
-    return with_digits(ending) if ending else by_part
+    return with_digits(ending) if ending else with_phrase(typed)
 
 
 def with_text(typed: str) -> Sql:
@@ -214,13 +213,13 @@ def _with_indexed_text(typed: str) -> Sql:
 def with_part(typed: str) -> Sql:
     """Select the orders with a text in the username, or its words in the contact."""
     by_username = "username LIKE ? ESCAPE '~'", [containing(normalise(typed))]
-    by_words = join("AND", [_with_word(each) for each in words.split(typed)])
+    by_words = join("AND", [with_phrase(each) for each in words.split(typed)])
     return join("OR", [by_username, by_words])
 
 
-def _with_word(word: str) -> Sql:
-    """Select the contacts that have a word, with its umlauts written in either way."""
-    plain, spelled = normalise(word), words.spell_out(word)
+def with_phrase(typed: str) -> Sql:
+    """Select the contacts that have a text, with its umlauts written in either way."""
+    plain, spelled = normalise(typed), words.spell_out(typed)
     ways = [(_MENTIONS, [containing(form)]) for form in sorted({plain, spelled})]
     if words.UMLAUT_E.search(plain):
         ways.append(_with_umlauts(spelled))
