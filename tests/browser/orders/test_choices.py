@@ -213,6 +213,58 @@ def test_exchange_asks_for_a_choice(browsers, shop):
     expect(card(page, "1 item")).to_contain_text(re.compile("Grind.*Whole"))
 
 
+def test_exchange_copies_only_the_choices_that_come_back(browsers, shop):
+    ordered = {
+        "Togo": [("Whole", 2)],
+        "Laos": [("Filter", 2)],
+        "Bali": [("Whole", 1), ("Filter", 2)],
+        "Fiji": [("Filter", 1)],  # The other two bags have no choice.
+    }
+    for item in (*ordered, "Guam"):
+        shop.put_item(item, item, stock=20, text_field=GRIND | {"required": False})
+    lines = [
+        {
+            "item": item,
+            "quantity": 3,
+            "texts": [{"text": text, "quantity": units} for text, units in texts],
+        }
+        for item, texts in ordered.items()
+    ]
+    lines[0]["quantity"] = lines[1]["quantity"] = 2
+    draft = {"lines": lines, "address": BERLIN, "payment_method": "bank_transfer"}
+    order = shop.operator.call("create_order", draft)
+    payment = {"order": order["id"], "amount": order["total"], "reference": "bank"}
+    shop.operator.call("confirm_payment", payment)
+    shop.operator.call("ship_order", {"order": order["id"]})
+    page = open_order(browsers, shop, order)
+
+    def copy(item, quantity, **returned):
+        """Return the rows that the button leaves under a new product."""
+        click_action(page, "Exchange")
+        modal = dialog(page, "Exchange items")
+        for name, units in returned.items():
+            card(modal, "The customer returns").get_by_label(name).fill(str(units))
+        modal.get_by_role("combobox").fill(item)
+        page.get_by_role("option", name=item).click()
+        card(modal, "The customer gets").get_by_label(item).fill(str(quantity))
+        click(modal, "Use the returned choice")
+        grinds = [each.input_value() for each in modal.get_by_label("Grind").all()]
+        counts = modal.get_by_label("Units", exact=True).all()
+        rows = [(g, n.input_value()) for g, n in zip(grinds, counts, strict=True) if g]
+        assert modal.get_by_text("Choose one here.").is_visible() == (not rows)
+        click(modal, "Cancel")
+        expect(modal).to_be_hidden()
+        return rows
+
+    assert copy("Laos", 1, Togo=1, Laos=1) == [("Filter", "1")]
+    assert copy("Guam", 4, Togo=1) == [("Whole", "4")]
+    assert copy("Guam", 2, Togo=1, Laos=1) == [("Whole", "1"), ("Filter", "1")]
+    assert copy("Guam", 4, Togo=1, Bali=3) == [("Whole", "2"), ("Filter", "2")]
+    assert copy("Guam", 3, Fiji=3) == [("Filter", "1")]
+    assert copy("Guam", 1, Togo=1, Laos=1) == []
+    assert copy("Bali", 1, Bali=1) == copy("Fiji", 1, Fiji=1) == []
+
+
 def test_a_single_choice_covers_the_quantity_until_units_are_typed(browsers, shop):
     item = shop.put_item("SANTOS", "Santos", stock=20, text_field=GRIND)
     page = open_page(browsers, shop, "new-order", width=390)

@@ -8,12 +8,7 @@ import { h, setChildren } from "../../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../../lib/format.js";
 import { itemSearch, stockSuffix } from "../../items/item_picker.js";
 import { variantName } from "../../items/item_values.js";
-import {
-  carriedTexts,
-  createTextLabels,
-  LineTexts,
-  textList,
-} from "../../personal_text/line_texts.js";
+import { createTextLabels, LineTexts, textList } from "../../personal_text/line_texts.js";
 import { warningNotice } from "../../widgets/error_notice.js";
 import { areValid, integerField, SelectField } from "../../widgets/fields.js";
 import { CheckboxField, openFormDialog } from "../../widgets/form_dialog.js";
@@ -30,6 +25,7 @@ import {
   showExchange,
 } from "./exchange_request.js";
 import { isShippingRefusal, isUnfit, shippingWarnings } from "./exchange_shipping.js";
+import { findReturnedTexts } from "./returned_texts.js";
 
 /**
  * `refund` opens the refund dialog for some units, and calls `next` once they are refunded.
@@ -48,7 +44,7 @@ import { isShippingRefusal, isUnfit, shippingWarnings } from "./exchange_shippin
 
 /**
  * @typedef {Pick<Api.ShownLine, "item" | "name">} NamedItem
- * @typedef {(field: Api.Item["text_field"]) => Api.LineText[]} ReturnedTexts reads the returned texts that suit a field
+ * @typedef {(item: Api.Product, quantity: number) => Api.LineText[]} ReturnedTexts reads the returned texts for some new units
  */
 
 /** A list of items, each with a field for its number of units. */
@@ -80,13 +76,19 @@ class UnitList {
   askForTexts(item, returnedTexts) {
     const line = this.lines.find((each) => each.item === item.id);
     if (!line || line.texts) return;
-    line.texts = new LineTexts(item, line.field);
+    const texts = new LineTexts(item, line.field);
+    line.texts = texts;
+    const [noun, verb] = texts.areChoices ? ["choice", "Choose"] : ["text", "Type"];
     const onclick = () => {
-      const found = returnedTexts?.(item.text_field) ?? [];
       const quantity = line.field.value || 1;
-      line.texts?.showValue(found.length > 1 ? found : [{ text: found[0]?.text, quantity }]);
+      const found = returnedTexts?.(item, quantity) ?? [];
+      texts.showValue(found.length > 0 ? found : [{ quantity }]);
+      if (found.length > 0) return;
+      const [field] = texts.fields;
+      field.showError(`The returned units do not show which ${noun} to use. ${verb} one here.`);
+      field.input.focus();
     };
-    const label = `Use the returned ${item.text_field?.choices ? "choice" : "text"}`;
+    const label = `Use the returned ${noun}`;
     const copy = h("button", { type: "button", class: "button", onclick }, label);
     if (returnedTexts) line.texts.buttons.append(copy);
     this.element.append(line.texts.element);
@@ -123,12 +125,11 @@ export function openExchangeDialog(order, context) {
     if (line.texts)
       returned.element.append(h("div", {}, labels.get(line.item), textList(line, false)));
   }
-  const personal = order.lines.filter((line) => line.texts);
-  const returnedTexts = (/** @type {Api.Item["text_field"]} */ field) =>
-    personal
-      .filter((line) => returned.units.some(({ item }) => item === line.item))
-      .flatMap((line) => carriedTexts(line.texts ?? [], Boolean(line.choice_label), field));
-  const search = productSearch(wanted, personal.length > 0 ? returnedTexts : null, context);
+  /** @type {ReturnedTexts} */
+  const returnedTexts = (item, quantity) =>
+    findReturnedTexts(order.lines, returned.units, item, quantity);
+  const hasTexts = order.lines.some((line) => line.texts);
+  const search = productSearch(wanted, hasTexts ? returnedTexts : null, context);
   const group = (/** @type {string} */ title, /** @type {unknown[]} */ ...content) =>
     h(
       "section",
