@@ -20,6 +20,9 @@ CATEGORIES: Final = ("Men", "Men > Hats", "Men > Shirts", "Women > Shirts", "Men
 
 SHIPPING_CLASSES: Final = ("Flat", "Bulky", "Glass")
 
+CLASS_RULE_PROBABILITY: Final = 0.15
+"""The probability that a shipping method has a given kind of rule about classes."""
+
 US_ADDRESSES: Final = tuple(
     {"country": "US", "region": region, "city": city, "postcode": postcode}
     for region, city, postcode in (
@@ -106,7 +109,8 @@ def draw_shipping_rules(random: Random) -> dict[str, Any]:
     days = random.choice(((None, None), (1, 1), (2, 4)))
     return {
         **{
-            name: each if random.random() < 0.15 else [] for name, each in rules.items()
+            name: each if random.random() < CLASS_RULE_PROBABILITY else []
+            for name, each in rules.items()
         },
         "surcharges": [
             {"class": name, "amount": random.randrange(900), "per_unit": per_unit}

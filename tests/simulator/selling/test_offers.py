@@ -2,16 +2,28 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.world import EPOCH
+from cartnet.verification.workload import offers
 from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
 SIZES = {"lb": 1, "s1": 1, "it": 3}
 ORDERS = ("a line had a sale price", "an order was taxed by postcode")
+CRASHES_AND_JUMPS: dict[str, Any] = {
+    "faults": ("crash leader", "clock jump"),
+    "pause_seconds": 3.0,
+    "sizes": SIZES,
+    "offers": True,
+    "books": True,
+    "catalogue": CatalogueLimits(),
+    **BUSY_SHOP,
+}
 
 
 def test_leaders_crash_and_clocks_jump() -> None:
@@ -22,20 +34,24 @@ def test_leaders_crash_and_clocks_jump() -> None:
         "a code left out a line",
         "an order had a delivery time",
         "an order paid a surcharge",
-        "a checkout was declined with not_shippable",
         "a checkout was declined with delivery_changed",
         "a sale price was written back",
         "a checkout came too early",
         "a variant inherited a category",
         "a prior price during a merge",
         "a renaming was merging",
-        faults=("crash leader", "clock jump"),
-        pause_seconds=3.0,
-        sizes=SIZES,
-        offers=True,
-        books=True,
-        catalogue=CatalogueLimits(),
-        **BUSY_SHOP,
+        **CRASHES_AND_JUMPS,
+    )
+
+
+def test_shipping_classes_decline_checkouts(monkeypatch: pytest.MonkeyPatch) -> None:
+    # With the usual rules, this takes many seeds. Stricter ones would leave the test
+    # above with few orders.
+    monkeypatch.setattr(offers, "CLASS_RULE_PROBABILITY", 0.7)
+    assert_reached(
+        "crash leader",
+        "a checkout was declined with not_shippable",
+        **CRASHES_AND_JUMPS,
     )
 
 
