@@ -142,10 +142,11 @@ def test_an_export_with_a_further_column_undoes_no_sale(shop) -> None:
     assert shop.stocks == {"tea": 13, "mug": 1}
 
 
-def test_a_delivery_note_neither_renames_nor_reprices(shop) -> None:
+@pytest.mark.parametrize("title", ["Add stock", "Stock"])
+def test_a_delivery_note_neither_renames_nor_reprices(shop, title) -> None:
     """A supplier's note has the supplier's names, and the prices that the shop pays."""
-    note = "tea,TEA BLK 100G,1.80,12\nmug,Mug,9.00,3\npot,Pot,7.00,4\n"
-    report = shop.import_text(f"SKU,Name,Price,Add stock\n{note}")
+    note = "tea,TEA BLK 100G,1.80,+12\nmug,Mug,9.00,+3\npot,Pot,7.00,4\n"
+    report = shop.import_text(f"SKU,Name,Price,{title}\n{note}", signed_stock="add")
     assert {item: (each.name, each.price) for item, each in shop.items.items()} == {
         "tea": ("Tea", 400),
         "mug": ("Mug", 900),
@@ -153,6 +154,35 @@ def test_a_delivery_note_neither_renames_nor_reprices(shop) -> None:
     }
     assert shop.stocks == {"tea": 17, "mug": 5, "pot": 4}
     assert "details are kept for 1 item" in texts(report)
+
+
+def test_a_delivery_note_without_quantities_changes_nothing(shop) -> None:
+    before = shop.items
+    report = shop.import_text("SKU,Name,Price,Stock,Add stock\ntea,TEA,1.80,500,\n")
+    assert shop.items == before
+    assert "details are kept for 1 item" in texts(report)
+
+
+def test_an_empty_column_of_additions_leaves_an_export_as_it_is(shop) -> None:
+    header, _, tea = shop.export().decode("utf-8-sig").splitlines()
+    edited = tea.replace('"4.00","5"', "4.50,7")
+    shop.import_text(f"{header},Add stock\n{edited},\n")
+    assert (shop.items["tea"].price, shop.stocks["tea"]) == (450, 7)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "id,name,price,stock,hidden,group,option\ntea,Assam,4.50,+12,,,\n",
+        "Handle,Title,Variant SKU,Variant Price,Variant Inventory Qty\n"
+        "tea,Assam,tea,4.50,+12\nmug,Mug,mug,9.00,2\n",
+    ],
+    ids=["cartnet", "Shopify"],
+)
+def test_the_details_of_an_export_apply_beside_a_signed_stock(shop, text) -> None:
+    assert shop.import_text(text, signed_stock="add").source
+    tea = shop.items["tea"]
+    assert (tea.name, tea.price, tea.stock) == ("Assam", 450, 17)
 
 
 def test_a_delivery_note_may_name_a_product_once_for_all_its_variants(shop) -> None:
@@ -452,8 +482,8 @@ def test_a_signed_stock_is_set_unless_chosen_otherwise(shop, choice, stock) -> N
 
 
 def test_an_unsigned_stock_beside_signed_ones_is_set(shop) -> None:
-    shop.import_text("SKU,Stock\ntea,+12\nmug,7\n", signed_stock="add")
-    assert shop.stocks == {"tea": 17, "mug": 7}
+    report = shop.import_text("SKU,Stock\ntea,+12\nmug,7\n", signed_stock="add")
+    assert (shop.stocks, report.notices) == ({"tea": 17, "mug": 7}, ())
 
 
 @pytest.mark.parametrize(("other_rows", "mug"), [("", 2), ("pot,Pot,7.00,4\n", 0)])
@@ -484,9 +514,9 @@ def test_a_workbook_may_show_the_sign_by_its_format(
 def test_nothing_is_added_during_an_upgrade() -> None:
     shop = Shop(versions.OLDEST_SERVED)
     shop.import_text(CATALOGUE)
-    report = shop.import_text("SKU,Stock,Add stock\ntea,7,12\n")
+    report = shop.import_text("SKU,Price,Stock,Add stock\ntea,1.80,7,12\n")
     assert "until the shop's upgrade has finished" in texts(report)
-    assert shop.stocks["tea"] == 7
+    assert (shop.items["tea"].price, shop.stocks["tea"]) == (400, 7)
 
 
 def test_amounts_in_options_are_offered_as_the_net_content(shop) -> None:

@@ -379,8 +379,10 @@ class Comparison:
                 self._checker.findings.add(_BROUGHT_BACK, row)
             self.valid_rows += 1
             item = self.delivery.keep_stock(row, old, item)
-            may_change = self.delivery.admits_changes(row, old, item)
-            changes = self._find_changes(row, old, item) if may_change else {}
+            if self.delivery.admits_changes(row, old, item):
+                changes = self._find_changes(row, old, item)
+            else:
+                changes = changed_fields(old, StagedItem(item.item, stock=item.stock))
             units = self.delivery.quantity_of(row)
             if old is None and units is not None:
                 changes.setdefault("stock", 0)

@@ -30,14 +30,14 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.results import DescribedItem
 
 _STOCK_IGNORED: Final = Note(
-    "The file adds stock, so its column of stock applies only to new products. The"
+    "The file is a delivery, so its column of stock applies only to new products. The"
     " shop's own count is kept for {items}",
     is_warning=True,
 )
 _DETAILS_IGNORED: Final = Note(
-    "The file adds stock, so its names, prices and other details apply only to new"
-    " products. To change existing ones, import a copy without its quantities. The"
-    " shop's details are kept for {items}",
+    "The file is a delivery, so its names, prices and other details apply only to new"
+    " products. To change existing ones, import it again without its column of"
+    " quantities. The shop's details are kept for {items}",
     is_warning=True,
 )
 _UPGRADING: Final = Note(
@@ -147,7 +147,7 @@ class Delivery:
 
     @property
     def _has_column(self) -> bool:
-        """True if the file fills a column of additions, and the shop can add them."""
+        """True if the file has a column of additions, and the shop can add them."""
         return self._parsed.has_column_of_additions and self._is_upgraded
 
     def keep_stock(
@@ -164,14 +164,19 @@ class Delivery:
     def admits_changes(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> bool:
-        """Return whether a row's other cells apply to its item. Warn if any is lost.
+        """Return whether a row may change more than the stock. Warn if cells are lost.
 
         A delivery note has the supplier's names and prices, so they apply only to new
-        items. Those of the shop's own export always do.
+        items. Those of the shop's own export always do. Another platform's export has
+        the owner's too, so a stock such as +12 does not make it a delivery note.
         """
-        if not (self._has_column and old) or self._parsed.header_at(row).is_own_export:
+        parsed, header = self._parsed, self._parsed.header_at(row)
+        is_note = parsed.has_column_of_additions or (
+            parsed.has_additions and not header.is_snapshot
+        )
+        if not (is_note and old) or header.is_own_export:
             return True
-        if changed_fields(old, item):
+        if changed_fields(old, item).keys() - {"stock"}:
             self.findings.add(_DETAILS_IGNORED, row)
         return False
 

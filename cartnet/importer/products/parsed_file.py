@@ -66,7 +66,7 @@ class ParsedFile:
         row.
     :ivar has_additions: whether any row adds stock.
     :ivar has_column_of_additions: whether such a row is in a sheet with the column
-        ``add_stock``.
+        ``add_stock``. In a file that is no export, even an empty column counts.
     :ivar additions: the units that each row adds to its item's stock, by position.
     :ivar edits: the edits in each row that has a valid digest, by position.
     :ivar exporters: the hash of the shop that each of those digests names, if any.

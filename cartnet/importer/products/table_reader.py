@@ -151,6 +151,8 @@ class TableReader:
             header, table.options.columns, ignore_tax=table.options.ignore_tax
         )
         self._contents = ColumnContents(header, table.options.columns)
+        if header.source is None and "add_stock" in header.positions:
+            parsed.has_column_of_additions = True
         self._is_layout_known = table.sheet.layout().is_known
         self._hidden_rows = table.sheet.hidden_rows()
         self._struck_rows = table.sheet.struck_rows(

@@ -91,11 +91,14 @@ quotes some words. If they look wrong, choose another ``encoding``.
     have a time, as in ``2030-06-01T08:00``, which is in UTC if it ends in ``Z``.
 :column stock: A number, which is rounded down. ``10+`` counts as 10. ``yes``,
     ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
-    mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers.
+    mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers. The
+    file's names, prices and other details then apply only to new products, unless it is
+    an export of cartnet or another platform.
 :column add_stock: A whole number of units to add to the stock, or to take away if it is
-    negative. Rows with the same SKU add up. If a file fills this column, its other
-    cells apply only to new products. In cartnet's own export, this holds only for
-    ``stock``. Nothing is added to pre-orders and untracked items.
+    negative. Rows with the same SKU add up. If a file has this column, its other cells
+    apply only to new products. In cartnet's own export, this holds only for ``stock``.
+    In any export, an empty column has no effect. Nothing is added to pre-orders and
+    untracked items.
 :column visible, hidden, track_stock, requires_shipping: Yes or no. The titles
     ``Published``, ``Active`` and ``Status`` mean ``visible``, and ``Archived`` means
     ``hidden``.
