@@ -84,6 +84,12 @@ def answers(report):
     return {k: v for each in report.notices for k, v in each.options.items()}
 
 
+def offered_columns(report):
+    """Return the titles of the columns that a report offers to add to the stock."""
+    offers = (each.options.get("columns", "").partition("=") for each in report.notices)
+    return [title for field, _, title in offers if field == "add_stock"]
+
+
 @pytest.mark.parametrize(
     ("text", "columns"),
     [
@@ -479,6 +485,53 @@ def test_a_signed_stock_is_set_unless_chosen_otherwise(shop, choice, stock) -> N
     report = shop.import_text("SKU,Stock\ntea,+12\nmug,-1\n", signed_stock=choice)
     assert (shop.stocks["tea"], shop.stocks["mug"]) == stock
     assert ("signed_stock" in answers(report)) == (choice is None)
+
+
+@pytest.mark.parametrize("title", ["Menge", "Qty.", "Quantity [pcs]", "จำนวน"])
+def test_a_quantity_replaces_the_stock_with_a_warning(shop, title) -> None:
+    report = shop.import_text(f"SKU,{title}\ntea,12\nmug,2\n")
+    assert "the shop's count of 1 item: tea (12 instead of 5)" in texts(report)
+    assert (offered_columns(report), shop.stocks["tea"]) == ([title], 12)
+
+
+@pytest.mark.parametrize(
+    "title",
+    [
+        *("Liefermenge", "gelieferte Menge", "Menge (geliefert)", "Liefermenge (Stk)"),
+        *("Delivered", "Qty delivered", "Received", "Stock (received)", "Qté livrée"),
+    ],
+)
+def test_delivered_units_never_become_the_stock(shop, title) -> None:
+    text = f"SKU,Name,{title}\ntea,Tea,12\n"
+    assert (offered_columns(shop.import_text(text)), shop.stocks["tea"]) == ([title], 5)
+    assert offered_columns(shop.import_text(text, f"add_stock={title}")) == []
+    assert shop.stocks["tea"] == 17
+
+
+def test_delivered_units_are_offered_before_ordered_ones(shop) -> None:
+    report = shop.import_text("SKU,Menge,Geliefert\ntea,12,10\n")
+    assert offered_columns(report) == ["Geliefert", "Menge"]
+
+
+@pytest.mark.parametrize(
+    ("text", "options"),
+    [
+        ("SKU,Stock\ntea,12\n", {}),
+        ("SKU,Qty\ntea,5\n", {}),
+        ("SKU,Qty\nmug,12\n", {}),
+        ("SKU,Name,Price,Qty,Delivered\npot,Pot,7.00,12,12\n", {}),
+        ("SKU,Qty\ntea,12\n", {"columns": "stock=Qty"}),
+        ("SKU,Qty\ntea,+12\n", {"signed_stock": "set"}),
+        ("SKU,Qty\ntea,+12\n", {"signed_stock": "add"}),
+        ("SKU,Qty,Delivered,Add stock\ntea,12,12,12\n", {}),
+        ("SKU,Name,Delivered\ntea,Tea,12\n", {"columns": "add_stock="}),
+        ("SKU,Name,Date delivered,Price (delivered)\ntea,Tea,today,4.00\n", {}),
+        ("sku,product_online,price,qty\ntea,1,4.00,12\n", {}),
+    ],
+)
+def test_no_delivery_is_offered_without_a_doubt(shop, text, options) -> None:
+    shop.ask("change_item", shop.operator, item="mug", track_stock=False)
+    assert offered_columns(shop.import_text(text, **options)) == []
 
 
 def test_an_unsigned_stock_beside_signed_ones_is_set(shop) -> None:

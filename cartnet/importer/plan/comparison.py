@@ -383,6 +383,8 @@ class Comparison:
                 changes = self._find_changes(row, old, item)
             else:
                 changes = changed_fields(old, StagedItem(item.item, stock=item.stock))
+            if old is not None:
+                self.delivery.warn_of_unread_delivery(row, old, changes)
             units = self.delivery.quantity_of(row)
             if old is None and units is not None:
                 changes.setdefault("stock", 0)

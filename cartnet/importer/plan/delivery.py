@@ -10,6 +10,10 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_SHOWN_ITEMS_MAX, STOCK_MAX
+from cartnet.importer.fields.columns.column_names import (
+    is_delivery_title,
+    is_quantity_title,
+)
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.changes import changed_fields
@@ -23,6 +27,7 @@ from cartnet.shop.catalogue.deliveries import (
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
+    from cartnet.importer.fields.tables import Table
     from cartnet.importer.plan.report import Outcome
     from cartnet.importer.products.parsed_file import ParsedFile
     from cartnet.shop.catalogue.commands import StagedItem
@@ -38,6 +43,16 @@ _DETAILS_IGNORED: Final = Note(
     "The file is a delivery, so its names, prices and other details apply only to new"
     " products. To change existing ones, import it again without its column of"
     " quantities. The shop's details are kept for {items}",
+    is_warning=True,
+)
+_READ_AS_STOCK: Final = Note(
+    "The file's quantities may be a delivery, but were read as the stock. They replace"
+    " the shop's count of {items}",
+    is_warning=True,
+)
+_NOT_READ: Final = Note(
+    "The file seems to have a column of delivered units, which was ignored. Nothing is"
+    " added, and the file's names and prices apply to {items}",
     is_warning=True,
 )
 _UPGRADING: Final = Note(
@@ -112,6 +127,29 @@ class _Line(NamedTuple):
         return min(max(self.outcome.stock + self.units, 0), STOCK_MAX)
 
 
+class _DoubtfulTitles(NamedTuple):
+    """The titles of a sheet's columns that may hold a delivery, or else empty texts.
+
+    :ivar ignored: a title such as "Delivered", whose column is not read.
+    :ivar stock: a title such as "Quantity", whose column is read as the stock.
+    """
+
+    ignored: str = ""
+    stock: str = ""
+
+
+def _find_doubtful_titles(table: Table) -> _DoubtfulTitles:
+    header, options = table.header, table.options
+    if header.source or "add_stock" in (*header.positions, *options.columns):
+        return _DoubtfulTitles()
+    stock = header.title_of("stock")
+    is_chosen = "stock" in options.columns or options.signed_stock == "set"
+    return _DoubtfulTitles(
+        next(filter(is_delivery_title, header.left_out), ""),
+        stock if is_quantity_title(stock) and not is_chosen else "",
+    )
+
+
 class Additions(NamedTuple):
     """The arguments of ``add_delivery``, and their effect on the report's counts.
 
@@ -135,6 +173,7 @@ class Delivery:
         self.findings = Findings(parsed)
         self._parsed = parsed
         self._is_upgraded = is_upgraded
+        self._doubtful_titles = list(map(_find_doubtful_titles, parsed.tables))
         self._lines: dict[str, _Line] = {}
         self._zeros: list[_Line] = []
         self._encoded_bytes = 0
@@ -179,6 +218,22 @@ class Delivery:
         if changed_fields(old, item).keys() - {"stock"}:
             self.findings.add(_DETAILS_IGNORED, row)
         return False
+
+    def warn_of_unread_delivery(
+        self, row: int, old: DescribedItem, changes: Mapping[str, Any]
+    ) -> None:
+        """Offer to add a column that may hold a delivery. The import page asks."""
+
+        def offer(note: Note, title: str, detail: str = "") -> None:
+            option = "columns", f"add_stock={title}"
+            self.findings.add(note._replace(option=option), row, detail)
+
+        ignored, stock = self._doubtful_titles[self._parsed.sheet_index(row)]
+        if ignored:
+            offer(_NOT_READ, ignored)
+        if stock and old.track_stock and changes.keys() & {"stock", "track_stock"}:
+            units = changes.get("stock", "unlimited")
+            offer(_READ_AS_STOCK, stock, f"{units} instead of {old.stock}")
 
     def quantity_of(self, row: int) -> int | None:
         """Return the number of units that a row adds, if it has one."""

@@ -74,6 +74,41 @@ def test_the_page_asks_what_a_plus_sign_means(browsers, shop):
     assert shop.stock(item) == 17
 
 
+def test_the_page_asks_whether_a_quantity_is_a_delivery(browsers, shop):
+    item = shop.put_item("JAR", "Jar", stock=5)
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU;Name;Menge\n{item};GLAS 0,5L;12\n")
+    expect(page.get_by_text("Is the column “Menge” a delivery?")).to_be_visible()
+    expect(page.get_by_role("button", name="Import 1 item")).to_have_count(0)
+    assert violations(page) == []
+
+    click(page, "Replace the stock")
+    expect(page.get_by_text("5 → 12")).to_be_visible()
+    expect(page.get_by_role("button", name="Import 1 item")).to_be_visible()
+
+    choose(page, f"SKU;Name;Menge\n{item};GLAS 0,5L;10\n")
+    click(page, "Add to the stock")
+    expect(page.get_by_text("5 → 15")).to_be_visible()
+    import_one_item(page)
+    assert (shop.stock(item), values(shop, [item], "name")) == (15, ["Jar"])
+
+
+def test_the_page_offers_the_delivered_units_before_the_ordered_ones(browsers, shop):
+    old, new = shop.put_item("LID", "Lid", stock=5), shop.unique_name("cork")
+    rows = f"{old};Lid;1,50;12;10\n{new};Cork;0,50;4;3\n"
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU;Name;Price;Qty;Delivered\n{rows}")
+    click(page, "Ignore the column")
+    expect(page.get_by_text("Is the column “Qty” a delivery?")).to_be_visible()
+
+    choose(page, f"SKU;Name;Price;Qty;Received\n{rows}")
+    expect(page.get_by_text("Is the column “Received” a delivery?")).to_be_visible()
+    click(page, "Add to the stock")
+    click(page, "Import 2 items")
+    expect(page.get_by_role("link", name="View products")).to_be_visible()
+    assert (shop.stock(old), shop.stock(new)) == (15, 3)
+
+
 def test_the_command_line_refuses_a_repeated_delivery(shop):
     item = shop.put_item("SACK", "Sack", stock=5)
     (shop.cluster.folder / "delivery.csv").write_text(f"SKU,Add stock\n{item},12\n")

@@ -12,7 +12,10 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.cells.price_remarks import marks_minimum, split_remarks
-from cartnet.importer.fields.columns.column_names import normalise_title
+from cartnet.importer.fields.columns.column_names import (
+    is_quantity_title,
+    normalise_title,
+)
 from cartnet.importer.fields.columns.title_hints import MONEY_TITLE, rules_out_price
 from cartnet.importer.fields.columns.titles import has_word, title_role
 from cartnet.importer.fields.notices import Notice, abbreviate
@@ -42,12 +45,6 @@ _PACK_TITLE: Final = re.compile(r"\b(pack|case|box|size|caja|bulto|karton|gebind
 Such a column describes the same products as its neighbours, so it is not part of a
 second table.
 """
-
-_QUANTITY_TITLE: Final = re.compile(
-    r"quantity|qty|menge|anzahl|stuck(zahl)?|quantite|qte|cantidad|quantita|quantidade"
-    r"|aantal|antal|ilosc|mnozstvi|количество|miktar|数量"
-)
-"""Matches column titles that may mean either the stock or the size of a pack."""
 
 _CODE: Final = re.compile(r"(?=.*\d\d)[A-Z\d./_-]+")
 
@@ -168,7 +165,7 @@ class ColumnContents:
         at = self._header.positions.get("stock", [-1])[0]
         if "stock" in self._named or at not in self._columns:
             return
-        if _QUANTITY_TITLE.fullmatch(normalise_title(self._title(at).split("(")[0])):
+        if is_quantity_title(self._title(at)):
             row, cell = next(iter(self._columns[at].texts.items()))
             text = (
                 f"The stock was read from {self._label(at)}, such as {quoted(cell)} in"

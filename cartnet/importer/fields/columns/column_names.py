@@ -93,12 +93,14 @@ quotes some words. If they look wrong, choose another ``encoding``.
     ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
     mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers. The
     file's names, prices and other details then apply only to new products, unless it is
-    an export of cartnet or another platform.
+    an export of cartnet or another platform. A title such as ``Quantity`` may also mean
+    a delivery, so the report warns if such a column changes a product's stock.
 :column add_stock: A whole number of units to add to the stock, or to take away if it is
     negative. Rows with the same SKU add up. If a file has this column, its other cells
     apply only to new products. In cartnet's own export, this holds only for ``stock``.
     In any export, an empty column has no effect. Nothing is added to pre-orders and
-    untracked items.
+    untracked items. A column such as ``Delivered`` or ``Qty (received)`` is ignored
+    with a warning, unless you choose it for this field.
 :column visible, hidden, track_stock, requires_shipping: Yes or no. The titles
     ``Published``, ``Active`` and ``Status`` mean ``visible``, and ``Archived`` means
     ``hidden``.
@@ -348,6 +350,18 @@ _TITLE_CHARACTERS_MAX: Final = 200
 
 _BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
 _HYPHENATION: Final = re.compile(r"(?<=\w)-\s+(?=\w)")
+_DELIVERED: Final = re.compile(
+    r"\b(delivered|received|shipped|supplied|geliefert(e|er)?|erhalten(e|er)?"
+    r"|liefermenge|wareneingang|zugang|livrees?|recue?s?|geleverde?|ontvangen"
+    r"|(entregad|recibid)[oa]s?|(consegnat|ricevut)[aeio])\b"
+)
+"""Matches a word for delivered goods in a normalised title."""
+
+_QUANTITY_TITLES: Final = (
+    "quantity|qty|menge|anzahl|stuck|stuckzahl|quantite|qte|cantidad|quantita"
+    "|quantidade|aantal|antal|ilosc|mnozstvi|количество|miktar|数量|จำนวน"
+)
+
 _NAME_OF: Final = re.compile(r"(наименование|наименування) \w+( (и |та )?услуг)?")
 """Matches a normalised title for a column of names, such as "Наименование работ"."""
 
@@ -397,7 +411,8 @@ def role_of(title: str) -> tuple[str, int] | None:
     joined = normalise_title(_HYPHENATION.sub("", title))
     for name in (whole, bare, joined, *(_CURRENCY.sub("", n) for n in (whole, bare))):
         if name in _ROLES:
-            return _ROLES[name]
+            is_delivery = _ROLES[name][0] == "stock" and is_delivery_title(title)
+            return None if is_delivery else _ROLES[name]
     for name in (_ANY_CURRENCY.sub("", whole), _ANY_CURRENCY.sub("", bare)):
         if name in _ROLES and _ROLES[name][0] == "price" and currency_in(title):
             return _ROLES[name]
@@ -409,6 +424,21 @@ def role_of(title: str) -> tuple[str, int] | None:
         return "name", len(_ROLES)
     # Lists that were cut out of Square's export have a stock column for each location.
     return ("stock", 99) if whole.startswith("current quantity ") else None
+
+
+def is_delivery_title(title: str) -> bool:
+    """Return whether a title names delivered units, as "Qty (received)" does."""
+    for name in normalise_title(title), _normalise_without_brackets(title):
+        rest = " ".join(_DELIVERED.sub("", name).split())
+        role, _ = _ROLES.get(rest, ("", 0))
+        if rest != name and (rest in ("", "units") or role == "stock"):
+            return True
+    return False
+
+
+def is_quantity_title(title: str) -> bool:
+    """Return whether a title of stock may also mean a delivery or a pack's size."""
+    return role_of(title) in map(role_of, _QUANTITY_TITLES.split("|"))
 
 
 def is_newer_id_title(title: str) -> bool:

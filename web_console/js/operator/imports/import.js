@@ -22,6 +22,7 @@ import {
   badRowList,
   changeCounts,
   columnRequest,
+  deliveryTitle,
   errorList,
   findStockQuestion,
   firstItem,
@@ -76,6 +77,7 @@ export class ImportPage {
   title = "Import products";
   #file = null;
   #options = {}; // The options for this import only.
+  #notDeliveries = new Set(); // The titles of the columns that the owner says hold no delivery.
   #layout = new ImportLayout();
   #memory = new ImportMemory();
   #stockInput = null; // The field for the stock of new items, or null if it is not shown.
@@ -180,6 +182,7 @@ export class ImportPage {
   #open(file) {
     this.#file = file;
     this.#options = {};
+    this.#notDeliveries.clear();
     this.zone.element.hidden = false;
     this.#describeFile();
     this.grid.clear();
@@ -202,6 +205,8 @@ export class ImportPage {
   #choose(options) {
     for (const [name, value] of Object.entries(options)) {
       if (name === "columns") this.#layout.confirmPrices();
+      else if (name === "delivery") this.#layout.addStockFrom(value);
+      else if (name === "notDelivery") this.#notDeliveries.add(value);
       else if (LAYOUT_OPTIONS.includes(name)) this.#layout.answers[name] = value;
       else this.#options[name] = value;
     }
@@ -213,6 +218,7 @@ export class ImportPage {
     this.#memory.forget();
     this.#layout = Object.assign(new ImportLayout(), { preview });
     this.#options = {};
+    this.#notDeliveries.clear();
     this.remembered.replaceChildren();
     this.grid.scroller.focus();
     toast("Your choices for this list were forgotten.");
@@ -287,8 +293,14 @@ export class ImportPage {
     if (request) announce(request);
   }
 
+  /** Return a report without the warnings that the owner has answered. */
+  #withoutAnswered(report) {
+    const notices = report.notices.filter((each) => !this.#notDeliveries.has(deliveryTitle(each)));
+    return { ...report, notices };
+  }
+
   #show(received) {
-    const report = withSheetWarning(received, this.#layout.overlookedSheets);
+    const report = withSheetWarning(this.#withoutAnswered(received), this.#layout.overlookedSheets);
     const { added, changed, removed, errors_count: errorCount } = report;
     const count = added + changed;
     this.#changesNothing = count + removed + errorCount === 0;
@@ -510,7 +522,8 @@ export class ImportPage {
       if (!(error instanceof ApiError)) throw error;
       this.#idempotency.recordFailure(error);
       // A colleague has added the same delivery since the preview.
-      if (error.details?.report && findStockQuestion(error.details.report)) return this.#preview();
+      const refusal = error.details?.report;
+      if (refusal && findStockQuestion(this.#withoutAnswered(refusal))) return this.#preview();
       setChildren(this.problem, errorNotice(error));
       this.importButton.focus({ preventScroll: true });
       this.problem.scrollIntoView({ block: "center" });

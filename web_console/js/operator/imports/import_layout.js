@@ -181,6 +181,20 @@ export class ImportLayout {
     }
   }
 
+  /** Add the column with a title to the stock, and ignore any other column of stock. */
+  addStockFrom(title) {
+    for (const sheet of this.chosenSheets) {
+      const position = sheet.titles.lastIndexOf(title);
+      if (position < 0) continue;
+      const { columns } = this.#edit(sheet);
+      columns.add_stock = position;
+      // A new product would otherwise get both the ordered and the delivered units.
+      if (sheet.fields.some((field, at) => field === "stock" && at !== position)) {
+        columns.stock = null;
+      }
+    }
+  }
+
   /** Name the price columns, which accepts their amounts even in a foreign currency. */
   confirmPrices() {
     for (const sheet of this.chosenSheets) {

@@ -58,14 +58,37 @@ const STOCK_QUESTIONS = {
   },
 };
 
+/** Return the title of the column that a notice offers to add to the stock, if it does. */
+export function deliveryTitle({ options = {} }) {
+  return /^add_stock=(.+)/.exec(options.columns ?? "")?.[1];
+}
+
+/** Return the question whether a column holds a delivery. Each answer names the column. */
+function deliveryQuestion(title, columns) {
+  const isStock = columns.some((each) => each.field === "stock" && each.title === title);
+  return {
+    request: "Choose whether this is a delivery.",
+    title: `Is the column “${title}” a delivery?`,
+    text:
+      "A delivery is added to the stock, and its names and prices apply only to new products. " +
+      `Otherwise the column ${isStock ? "replaces the stock" : "is ignored"}, and the file's ` +
+      "names and prices replace yours.",
+    answers: [
+      ["Add to the stock", { delivery: title }],
+      [isStock ? "Replace the stock" : "Ignore the column", { notDelivery: title }],
+    ],
+  };
+}
+
 /** Return the first open question about stock, with its `text` and `answers`, or null. */
-export function findStockQuestion({ notices }) {
+export function findStockQuestion({ notices, columns }) {
   const offered = Object.assign({}, ...notices.map(({ options }) => options));
   for (const [name, question] of Object.entries(STOCK_QUESTIONS)) {
     const notice = notices.find(({ options = {} }) => options[name]);
     if (notice) return { text: notice.text, ...question, answers: question.answers(offered) };
   }
-  return null;
+  const title = notices.map(deliveryTitle).find(Boolean);
+  return title ? deliveryQuestion(title, columns) : null;
 }
 
 /** Create the buttons that answer a question from `findStockQuestion`. */
@@ -248,7 +271,7 @@ export function importNotices({ notices }, preview) {
     .filter(
       ({ options = {} }) => !(options.signed_stock || options.add_again || options.same_delivery),
     )
-    .filter((notice) => !isUnitAnswer(notice));
+    .filter((notice) => !(isUnitAnswer(notice) || deliveryTitle(notice)));
   const decisions = shown.filter(({ warning }) => !warning);
   const warning = ({ text, options = {} }) =>
     h(
