@@ -134,6 +134,12 @@ def test_a_preview_shows_the_sums_and_adds_nothing(shop) -> None:
     assert shop.stocks == {"tea": 17, "mug": 5}
 
 
+def test_a_preview_shows_the_name_that_a_file_replaces(shop) -> None:
+    text = "SKU,Name,Price\ntea,TEA BLK,4.00\nmug,Mug,8.00\npot,Pot,7.00\n"
+    report = shop.try_import(text, dry_run=True)
+    assert [each.name_before for each in report.items] == ["Tea", None, None]
+
+
 def test_units_that_leave_during_the_import_stay_gone(shop) -> None:
     shop.before = lambda: shop.take("tea", 4)
     shop.import_text(DELIVERY)

@@ -656,4 +656,5 @@ def _outcome(
         format_amount(former, decimals) if former > new.price else None,
         new.category or None,
         " / ".join(new.options.values()) if new.options else new.option or None,
+        old.name if old and old.name != new.name else None,
     )

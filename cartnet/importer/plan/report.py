@@ -53,6 +53,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar price_before: the item's present price, if the import changes it.
     :ivar compare_at_price: the regular price, if the item is on sale.
     :ivar option: the values of a variant's options, such as ``Blue / M``.
+    :ivar name_before: the item's present name, if the import changes it.
     """
 
     id: str
@@ -66,6 +67,7 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     compare_at_price: str | None = None
     category: str | None = None
     option: str | None = None
+    name_before: str | None = None
 
 
 class Report(msgspec.Struct, frozen=True):

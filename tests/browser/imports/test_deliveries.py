@@ -84,6 +84,7 @@ def test_the_page_asks_whether_a_quantity_is_a_delivery(browsers, shop):
 
     click(page, "Replace the stock")
     expect(page.get_by_text("5 → 12")).to_be_visible()
+    expect(page.get_by_text("Jar → GLAS 0,5L")).to_be_visible()
     expect(page.get_by_role("button", name="Import 1 item")).to_be_visible()
 
     choose(page, f"SKU;Name;Menge\n{item};GLAS 0,5L;10\n")

@@ -353,7 +353,7 @@ export function itemsTable({ items, added, changed }) {
             h(
               "th",
               { scope: "row", class: "wrap-anywhere" },
-              h("bdi", {}, variantName(item)),
+              nameChange(item),
               h("div", { class: "item-id mono" }, id),
               item.category &&
                 h("div", { class: "muted small" }, "Category: ", h("bdi", {}, item.category)),
@@ -372,6 +372,14 @@ export function itemsTable({ items, added, changed }) {
     ),
     more > 0 && h("p", { class: "card-pad muted small" }, `and ${plural(more, "more item")}`),
   );
+}
+
+function nameChange(item) {
+  const before = item.name_before;
+  return [
+    before && h("span", { class: "muted" }, h("bdi", {}, before), " → "),
+    h("bdi", {}, variantName(item)),
+  ];
 }
 
 /** Describe an item's price, and any change to it. */
