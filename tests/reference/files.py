@@ -11,6 +11,7 @@ from zoneinfo import ZoneInfo
 
 from cartnet.importer.fields.cells import date_cells
 from cartnet.importer.fields.columns import column_names, known_platforms, labels
+from cartnet.importer.plan import delivery
 from cartnet.importer.products import choices, option_readings
 from cartnet.importer.products.prices import reader as prices
 from cartnet.importer.products.values import descriptions, seo, taxes
@@ -87,6 +88,7 @@ def read_order_header() -> list[str]:
 def _describe_imports() -> Iterator[str]:
     yield _section("## Catalogue", column_names, "FIELDS")
     yield _section("### Prices", prices)
+    yield _section("### Deliveries", delivery)
     yield _section("### Descriptions", descriptions)
     yield _section("### Texts for search engines", seo)
     yield _section("### Sizes and colours", option_readings)

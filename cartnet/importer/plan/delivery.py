@@ -1,4 +1,22 @@
-"""Plans the units that a file adds to the stock. See ``shop/catalogue/deliveries``."""
+"""Plans the units that a file adds to the stock. See ``shop/catalogue/deliveries``.
+
+For the manual:
+
+A delivery note has the supplier's names and prices, so they apply only to new products.
+
+- A file with the column ``add_stock`` is a delivery note, and its ``stock`` too applies
+  only to new products. In an export, that column counts only if a cell is filled.
+- A list or a feed whose signed stock, such as ``+12``, you choose to add is a delivery
+  note too. Its numbers without a sign still replace the stock.
+- The names and prices of cartnet's own export always apply. Those of another platform's
+  export apply unless it fills ``add_stock``.
+
+A list's column such as ``Quantity``, ``Qty`` or ``Menge`` is read as the stock, with a
+warning if that changes a product's count. One such as ``Delivered``, ``Liefermenge`` or
+``Qty (received)`` is ignored, with a warning if the shop has any of the file's
+products. In both cases, the import page asks whether the column is a delivery. To add
+its units with the command, pass an option such as ``--columns add_stock=Menge``.
+"""
 
 from __future__ import annotations
 

@@ -91,16 +91,11 @@ quotes some words. If they look wrong, choose another ``encoding``.
     have a time, as in ``2030-06-01T08:00``, which is in UTC if it ends in ``Z``.
 :column stock: A number, which is rounded down. ``10+`` counts as 10. ``yes``,
     ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
-    mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers. The
-    file's names, prices and other details then apply only to new products, unless it is
-    an export of cartnet or another platform. A title such as ``Quantity`` may also mean
-    a delivery, so the report warns if such a column changes a product's stock.
+    mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers.
 :column add_stock: A whole number of units to add to the stock, or to take away if it is
-    negative. Rows with the same SKU add up. If a file has this column, its other cells
-    apply only to new products. In cartnet's own export, this holds only for ``stock``.
-    In any export, an empty column has no effect. Nothing is added to pre-orders and
-    untracked items. A column such as ``Delivered`` or ``Qty (received)`` is ignored
-    with a warning, unless you choose it for this field.
+    negative. Rows with the same SKU add up. The file's other cells then apply only to
+    new products, except in cartnet's own export. Nothing is added to pre-orders and
+    untracked items.
 :column visible, hidden, track_stock, requires_shipping: Yes or no. The titles
     ``Published``, ``Active`` and ``Status`` mean ``visible``, and ``Archived`` means
     ``hidden``.
