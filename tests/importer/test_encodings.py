@@ -211,6 +211,10 @@ def test_feed_with_a_false_declaration_is_guessed(declared):
         ("Price", "4.70 £"),
         ("Price", '"4.70 £"'),
         ("Price (£)", "4.70"),
+        ("Price[£]", "4.70"),
+        ("Price (£/kg)", "4.70"),
+        ("Price", "GB£4.70"),
+        ("Price", "£.99"),
     ],
 )
 def test_pounds_are_not_imported_as_euros(title, price):
@@ -227,7 +231,9 @@ def test_pounds_are_not_imported_as_euros(title, price):
     ("encoding", "names"),
     [
         ("cp1252", "Mug £5, Café table"),
+        ("cp1252", "Egg cup (£ each), Jam jar"),
         ("cp1250", "Świeca biała (10 ZŁ), Żółty ręcznik, Ł. Nowak"),
+        ("cp1250", "Świeca biała ZŁ10, Żółty ręcznik, Łyżka stołowa"),
         ("mac-roman", "Crème brûlée £5, Théière à fleurs, Gâteau de Noël"),
         ("cp866", "Чай чёрный 100 г, Кофе молотый 250 г, Шоколад молочный 90г"),
         ("cp737", "Καλώδιο ρεύματος 5 μ, Σχοινί λευκό 10 μ, Ταινία μονωτική 20μ"),

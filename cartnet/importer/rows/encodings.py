@@ -47,8 +47,10 @@ _READ_AS: Final = {
 }
 """The codecs for some of chardet's answers. Browsers read these names like this too."""
 
-_POUND_SIGN: Final = re.compile(rb'(?<![A-Za-z\x80-\xff])\xa3 ?[\d),;"\t\r\n]')
-"""Matches ``£5``, ``5 £;`` and ``(£)`` in Windows-1252, but not a word such as ``ZŁ``.
+_POUND_SIGN: Final = re.compile(
+    rb"(?<![A-Za-z\x80-\xff])\xa3(?![.A-Za-z\x80-\xff])|(?<![Z\x80-\xff])\xa3\.?\d"
+)
+"""Matches a lone ``£`` or ``GB£5`` in Windows-1252, but not ``ZŁ`` or ``Ł. Nowak``.
 
 chardet often takes the sign for a letter. The import would then miss that the prices
 are in a foreign currency.
