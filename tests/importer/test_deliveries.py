@@ -500,6 +500,12 @@ def test_a_quantity_replaces_the_stock_with_a_warning(shop, title) -> None:
     assert (offered_columns(report), shop.stocks["tea"]) == ([title], 12)
 
 
+@pytest.mark.parametrize("cells", ["TEA 250G,", "Tea,1.10"])
+def test_a_quantity_that_equals_the_stock_may_be_a_delivery(shop, cells) -> None:
+    report = shop.import_text(f"SKU,Name,Price,Menge\ntea,{cells},5\n")
+    assert offered_columns(report) == ["Menge"]
+
+
 @pytest.mark.parametrize(
     "title",
     [

@@ -384,7 +384,7 @@ class Comparison:
             else:
                 changes = changed_fields(old, StagedItem(item.item, stock=item.stock))
             if old is not None:
-                self.delivery.warn_of_unread_delivery(row, old, changes)
+                self.delivery.warn_of_unread_delivery(row, old, item, changes)
             units = self.delivery.quantity_of(row)
             if old is None and units is not None:
                 changes.setdefault("stock", 0)

@@ -12,10 +12,11 @@ A delivery note has the supplier's names and prices, so they apply only to new p
   export apply unless it fills ``add_stock``.
 
 A list's column such as ``Quantity``, ``Qty`` or ``Menge`` is read as the stock, with a
-warning if that changes a product's count. One such as ``Delivered``, ``Liefermenge`` or
-``Qty (received)`` is ignored, with a warning if the shop has any of the file's
-products. In both cases, the import page asks whether the column is a delivery. To add
-its units with the command, pass an option such as ``--columns add_stock=Menge``.
+warning if the file changes a product's count, name or price. One such as ``Delivered``,
+``Liefermenge`` or ``Qty (received)`` is ignored, with a warning if the shop has any of
+the file's products. In both cases, the import page asks whether the column is a
+delivery. To add its units with the command, pass an option such as
+``--columns add_stock=Menge``.
 """
 
 from __future__ import annotations
@@ -238,7 +239,7 @@ class Delivery:
         return False
 
     def warn_of_unread_delivery(
-        self, row: int, old: DescribedItem, changes: Mapping[str, Any]
+        self, row: int, old: DescribedItem, item: StagedItem, changes: Mapping[str, Any]
     ) -> None:
         """Offer to add a column that may hold a delivery. The import page asks."""
 
@@ -249,9 +250,14 @@ class Delivery:
         ignored, stock = self._doubtful_titles[self._parsed.sheet_index(row)]
         if ignored:
             offer(_NOT_READ, ignored)
-        if stock and old.track_stock and changes.keys() & {"stock", "track_stock"}:
+        if not (stock and old.track_stock):
+            return
+        if changes.keys() & {"stock", "track_stock"}:
             units = changes.get("stock", "unlimited")
             offer(_READ_AS_STOCK, stock, f"{units} instead of {old.stock}")
+        elif item.stock is not None and changes.keys() & {"name", "price"}:
+            # A delivery may happen to equal the stock.
+            offer(_READ_AS_STOCK, stock, f"{old.stock}, as before")
 
     def quantity_of(self, row: int) -> int | None:
         """Return the number of units that a row adds, if it has one."""
