@@ -77,12 +77,14 @@ class Cluster:
             )
 
     def start_each(self) -> None:
-        """Start one process per replica, and wait until each group has a leader."""
+        """Start one process per replica, and wait until the shop serves."""
         for stem, ports in self.ports.items():
             for n in range(len(ports)):
                 self.start(f"{stem}{n}", "--replica", f"{stem}{n}")
         for stem in self.ports:
             wait_for(lambda stem=stem: self.leader(stem), f"a leader of {stem}")
+        for port in self.ports["lb"]:
+            wait_for(lambda port=port: is_serving(port), "serving balancer")
 
     def leader(self, stem: str) -> str | None:
         """Return the name of the replica that reports itself as leader, if any."""
@@ -142,6 +144,14 @@ def call_once(
     if "error" in response:
         raise ValueError(response["error"])
     return response["ok"]
+
+
+def is_serving(port: int) -> bool:
+    """Return whether a balancer takes calls. A new one must first catch up."""
+    with suppress(OSError, ValueError):
+        call_once(port, "create_guest")
+        return True
+    return False
 
 
 def add(session: str, key: str) -> dict[str, Any]:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import random
+import runpy
 import sqlite3
 import subprocess
 import sys
 import urllib.request
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 from urllib.error import HTTPError
 
 from twisted.trial.unittest import SynchronousTestCase
@@ -145,3 +147,24 @@ class PaymentsTests(SynchronousTestCase):
             return ""
         except OSError:
             return ""
+
+
+def test_measured_cluster_starts_only_once_it_serves(tmp_path: Path) -> None:
+    """A new group names its leader before its replicas serve."""
+    cluster = runpy.run_path(str(EXAMPLES / "measure.py"))["Cluster"](tmp_path)
+    refusals = dict.fromkeys(cluster.ports["lb"], 2)
+
+    def call_once(port: int, call: str) -> dict[str, str]:
+        if call == "heartbeat":
+            return {"role": "leader"}
+        if refusals[port]:
+            refusals[port] -= 1
+            raise ValueError({"code": "unavailable"})
+        return {}
+
+    with (
+        patch.object(cluster, "start"),
+        patch.dict(cluster.start_each.__globals__, call_once=call_once),
+    ):
+        cluster.start_each()
+    assert not any(refusals.values())
