@@ -45,7 +45,7 @@ def advise_on_upgrade(*, on_postgresql: bool) -> str:
     step = f"once every process runs {__version__}, run `cartnet ctl finish-upgrade`"
     if on_postgresql:
         return f"{step}, which ends the way back"
-    return f"{step}; a shop under one twistd does that by itself after five minutes"
+    return f"{step}; if one twistd starts all replicas, it does so after five minutes"
 
 
 class UpgradeAdmin(PeriodicCheck):
