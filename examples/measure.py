@@ -26,6 +26,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -84,7 +85,7 @@ class Cluster:
         for stem in self.ports:
             wait_for(lambda stem=stem: self.leader(stem), f"a leader of {stem}")
         for port in self.ports["lb"]:
-            wait_for(lambda port=port: is_serving(port), "serving balancer")
+            wait_for(partial(is_serving, port), "serving balancer")
 
     def leader(self, stem: str) -> str | None:
         """Return the name of the replica that reports itself as leader, if any."""
