@@ -12,11 +12,11 @@ A delivery note has the supplier's names and prices, so they apply only to new p
   export apply unless it fills ``add_stock``.
 
 A list's column such as ``Quantity``, ``Qty`` or ``Menge`` is read as the stock, with a
-warning if the file changes a product's count, name or price. One such as ``Delivered``,
-``Liefermenge`` or ``Qty (received)`` is ignored, with a warning if the shop has any of
-the file's products. In both cases, the import page asks whether the column is a
-delivery. To add its units with the command, pass an option such as
-``--columns add_stock=Menge``.
+warning if the file changes the count, name or price of a product whose stock is
+tracked. One such as ``Delivered``, ``Liefermenge`` or ``Qty (received)`` is ignored,
+with a warning if the shop has any of the file's products. In both cases, the import
+page asks whether the column is a delivery. To add its units with the command, pass an
+option such as ``--columns add_stock=Menge``.
 """
 
 from __future__ import annotations
