@@ -227,16 +227,19 @@ class Record(msgspec.Struct):
     def _undo_new_failures(
         self, today: dict[str, Any], released: dict[str, Any]
     ) -> None:
-        """Remove a failure of mail that was waiting, but had not been tried yet.
+        """Undo an attempt to send waiting mail, which may come before the question.
 
-        Without a mail server, its first attempt fails soon after the data is opened.
+        Without a mail server, a first attempt starts a failure, and a retry describes
+        the refused connection in today's words.
         """
         pairs = zip(today["ok"]["receivers"], released["ok"]["receivers"], strict=True)
         for now, then in pairs:
             was_untried = then["waiting"] and then["failing_since"] is None
             if was_untried and (now["failing_since"] or 0) >= self.stopped_at:
-                assert "Connection was refused" in now["why"], now
+                assert "Connection refused" in now["why"], now
                 now.update(failing_since=None, why=None)
+            elif all("Connection refused" in (e["why"] or "") for e in (now, then)):
+                now["why"] = then["why"]
 
     def _undo_new_uses(self, today: dict[str, Any], released: dict[str, Any]) -> None:
         """Remove the use of an app's key by the check before the migration."""
