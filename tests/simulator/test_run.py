@@ -130,6 +130,35 @@ class RunTests(SynchronousTestCase):
 
         self.assertEqual(outcome.status, 0, outcome.error)
 
+    def test_late_downgrade_during_the_bootstrap_faults(self) -> None:
+        """The shop opens without a downgraded host that its group rightly refuses."""
+        options = replace(
+            DEFAULTS,
+            faults_while_forming=True,
+            former=source(LATEST),
+            requires_former=True,
+        )
+        run = Simulation(1, options)
+        cluster, to_upgrade = run.cluster, ["s1r0", "s1r1", "s1r2"]
+
+        def inject_faults(seconds: float, pause_seconds: float) -> None:
+            if to_upgrade:
+                while to_upgrade:
+                    run.rollout.methods["crashed"](to_upgrade.pop())
+                cluster.run_until(
+                    lambda: cluster.replicas["s1r0"].version == versions.NEWEST,
+                    seconds_max=5,
+                )
+                run.rollout.downgrade("s1r0")
+                self.assertIn("s1r0", cluster.old_hosts)
+            cluster.run_for(seconds)
+
+        self.patch(run, "_inject_faults", inject_faults)
+
+        outcome = run.run(0.03)
+
+        self.assertEqual(outcome.status, 0, outcome.error)
+
     def test_waits_for_unflushed_hold(self) -> None:
         """A run waits for a stock hold to end even if it was not flushed yet."""
         orders = []

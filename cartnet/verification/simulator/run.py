@@ -670,9 +670,11 @@ class Simulation:
         return ", ".join(without) or None
 
     def _outdated_replicas(self, version: int = versions.NEWEST) -> str | None:
-        """Name the replicas that are not yet at a format version."""
+        """Name the replicas that are not yet at a format version, but can reach it."""
         replicas = self.cluster.replicas.values()
         behind = [each.name for each in replicas if each.version < version]
+        if self.rollout is not None:
+            behind = [name for name in behind if not self.rollout.is_shut_out(name)]
         return ", ".join(behind) or None
 
     def _leaderless_groups(self) -> str | None:

@@ -151,6 +151,29 @@ class UpgradeTests(SynchronousTestCase):
             [*tally.checks], ["S4 a release refuses a file that a later one has opened"]
         )
 
+    def test_only_a_late_downgrade_shuts_a_host_out(self) -> None:
+        """A host is excused from joining only while its group must refuse it."""
+        rollout = Rollout(self.cluster, Tally(), lambda line: None)
+
+        def list_shut_out() -> list[str]:
+            return [*filter(rollout.is_shut_out, self.cluster.topology.names)]
+
+        self.change("s1r1")
+        rollout.downgrade("s1r1")
+        self.assertIn("s1r1", self.cluster.old_hosts)
+        self.assertEqual(list_shut_out(), [])
+
+        self.until(lambda: self.cluster.is_fully_joined("s1"))
+        self.change_all()
+        self.assertEqual(list_shut_out(), [])
+
+        rollout.downgrade("s1r0")
+        self.assertEqual(list_shut_out(), ["s1r0"])
+
+        self.change("s1r0")
+        self.change("s1r2", back=True, wiped=True)  # Not one of the rollout's steps.
+        self.assertEqual(list_shut_out(), [])
+
     def test_uncommitted_upgrade_entry(self) -> None:
         """The old release is rejected as soon as the upgrade entry is in the log."""
         self.change("s1r0")

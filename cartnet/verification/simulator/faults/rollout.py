@@ -63,6 +63,7 @@ class Rollout:
         self._victims = Victims(cluster, self._random, None)
         self._processes = ProcessFaults(self._victims, tally)
         self._due: list[tuple[float, HostAction, str]] = []
+        self._downgraded: set[str] = set()
         self.methods: dict[str, HostAction] = {
             "crashed": self._crash,
             "stopped": self._stop,
@@ -230,7 +231,8 @@ class Rollout:
         """Restart the old release on an upgraded host.
 
         The old release must refuse the database file that the new release has opened.
-        The disk is then wiped, so that the replica can rejoin its group.
+        The disk is then wiped, so that the replica can rejoin its group, unless that
+        has switched to the new format.
         """
         if name in self._cluster.old_hosts or self._victims.expendable(name) is None:
             return
@@ -238,6 +240,7 @@ class Rollout:
         self._tally.faults["the old release started again"] += 1
         self._processes.kill(name)
         self._cluster.old_hosts.add(name)
+        self._downgraded.add(name)
         self._start(name)
         replica = self._cluster.replicas[name]
         self._cluster.run_until(
@@ -255,3 +258,17 @@ class Rollout:
         self._cluster.world.hosts[name].disk.wipe()
         self._start(name)
         self._schedule(self._random.uniform(0.5, 5), self._upgrade, name)
+
+    def is_shut_out(self, name: str) -> bool:
+        """Return whether a host is downgraded although its group has the new format.
+
+        The group must refuse such a host until it is upgraded again.
+        """
+        cluster = self._cluster
+        if name not in self._downgraded or name not in cluster.old_hosts:
+            return False
+        return any(
+            cluster.replicas[member].version == versions.NEWEST
+            for member in cluster.topology.group_of(name).names
+            if member in cluster.replicas
+        )
