@@ -226,11 +226,31 @@ class Clerk(WorkloadClient):
             self.tally.reached["an order was corrected twice at once"] += 1
             self.tally.require(
                 "O2 no correction undoes another",
-                contact.items() <= read.response["contact"].items(),
+                all(self._is_explained(each, read.response) for each in corrections),
                 read,
                 " lacks ",
                 contact,
             )
+
+    def _is_explained(self, correction: Operation, order: dict[str, Any]) -> bool:
+        """Return whether an order has the value of a correction, or of a later one.
+
+        Another client may correct the same field, in this order or in one that it
+        follows. That may take effect later, unless it ended before this one began.
+        """
+        [(name, value)] = correction.args["contact"].items()
+        shown = order["contact"].get(name)
+        ids = {order["id"], order.get("added_to")}
+        ids |= {each["id"] for each in order.get("additions", ())}
+        return shown == value or any(
+            each.call == "correct_order"
+            and each.by != self.name
+            and each.outcome in ("ok", "unknown")
+            and (each.returned is None or each.returned > correction.invoked)
+            and each.args["order"] in ids
+            and (name, shown) in each.args.get("contact", {}).items()
+            for each in self.history.operations
+        )
 
     async def _send(self, call: str, order: dict[str, Any], **args: Any) -> Operation:
         """Make a call on an order, and sometimes reuse its idempotency key."""
