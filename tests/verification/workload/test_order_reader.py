@@ -1,0 +1,54 @@
+"""Tests for the check that an order event is the same whenever it is read."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+from unittest.mock import Mock
+
+import pytest
+
+from cartnet.verification.workload.caller import ClientContext
+from cartnet.verification.workload.findings import GuaranteeViolation, Tally
+from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.order_reader import OrderFeedReader
+from cartnet.verification.workload.scope import Scope
+
+type Versions = tuple[dict[str, Any], ...]
+
+EUR, CHF, SELLER = {"currency": "EUR"}, {"currency": "CHF"}, {"seller": {"name": "S"}}
+
+
+def read_repeatedly(*versions: dict[str, Any]) -> None:
+    """Read the first event once for each version of its order's fields."""
+    context = ClientContext(
+        {"lb": Mock()}, Mock(), Random(1), OperationHistory(), Tally(), Scope()
+    )
+    reader = OrderFeedReader(context, LoadProfile(1, 1.0, 100, "secret", 1.0, Scope()))
+    for fields in versions:
+        reader.offset = 0
+        order = {"id": "a-1", "user": "ann", "total": 200, "decimals": 2, **fields}
+        reader._record({"cursor": "feed-1", "order": order})
+
+
+@pytest.mark.parametrize("versions", [({}, EUR), (EUR, {}, EUR)], ids=["new", "stale"])
+def test_order_gets_the_first_currency_that_the_shop_names(versions: Versions) -> None:
+    read_repeatedly(*versions)
+
+
+@pytest.mark.parametrize(
+    "versions",
+    [
+        (EUR, CHF),
+        ({}, EUR, CHF),
+        (EUR, {}, CHF),
+        ({}, EUR | {"decimals": 0}),
+        ({}, EUR | {"total": 201}),
+        (SELLER, SELLER | EUR),
+        (SELLER | EUR, SELLER),
+    ],
+)
+def test_other_changes_are_detected(versions: Versions) -> None:
+    with pytest.raises(GuaranteeViolation, match="F1 an order event is the same"):
+        read_repeatedly(*versions)
