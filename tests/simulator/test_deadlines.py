@@ -11,6 +11,7 @@ import pytest
 from cartnet.config.shop import Terms
 from cartnet.shop.api.throttle import LOGIN_FAILURES_PER_MINUTE_MAX
 from cartnet.shop.notifications.errors import Undelivered
+from cartnet.verification.simulator import cluster as simulated_cluster
 from cartnet.verification.simulator import stripe as simulated_stripe
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.checks.catalogue import unfinished_import
@@ -23,6 +24,7 @@ from cartnet.verification.simulator.run import (
     SERVING_SECONDS_MAX,
 )
 from cartnet.verification.workload.operator import NAME
+from tests.released import LATEST, source
 from tests.simulator.mutants.plans import SINGLE
 from tests.simulator.mutants.stripe_scripts import accept_cards, call_as_staff
 from tests.simulator.profiles import DEFAULTS, Script, ScriptedRun
@@ -62,6 +64,27 @@ def test_throttled_login() -> None:
     waits = play(script)
 
     assert waits["S10 all customers get responses"] > CONVERGENCE_SECONDS_MAX
+
+
+@pytest.mark.parametrize("is_in_flight", [True, False], ids=["in flight", "unknown"])
+def test_new_feature_beside_an_old_client(
+    is_in_flight: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The shop rightly refuses the call for as long as an old client is connected."""
+    monkeypatch.setattr(simulated_cluster, "OLD_CLIENT_FRACTION", 1.0)
+
+    def script(run: ScriptedRun) -> None:
+        run.open_idle_shop()
+        operator = run.workload.operator
+        args = {"name": "packer", "rights": ["packing"]}
+        call = operator.history.begin(NAME, "create_token", args, "k", operator.name)
+        operator.send_duplicate(call)  # Makes the outcome unknown.
+        lines = run.cluster.logs.lines
+        run.wait("a refusal", lambda: "create_token: unavailable" in "".join(lines))
+        if is_in_flight:
+            run.workload._spawn(operator.send_with_retries(call, keep_retrying=True))
+
+    play(script, former=source(LATEST))
 
 
 def test_standing_clock() -> None:

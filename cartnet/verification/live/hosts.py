@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 class LocalHosts:
     """Gives each simulated customer its own connections, all from this process."""
 
+    has_old_customers = False
+
     def __init__(
         self,
         configuration: Configuration,

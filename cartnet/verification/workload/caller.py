@@ -9,8 +9,10 @@ import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
 from twisted.internet.task import deferLater
 
+from cartnet.base import versions
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.base.limits import KEYS_PER_USER_MAX
+from cartnet.shop.assembly.definitions import CALLS
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -73,6 +75,9 @@ class WorkloadClient:
     :ivar session: the session token from the last login.
     :ivar retry_probability: the probability of retrying after a failed attempt.
     :ivar closed_sessions: the sessions that this client has definitely logged out of.
+    :ivar is_upgrade_blocked: whether an older process stays connected for the rest of
+        the run. The shop then never accepts a staff write that uses a new feature, so
+        such a call is not retried, and its outcome may stay unknown.
     """
 
     def __init__(self, name: str, context: ClientContext) -> None:
@@ -84,6 +89,7 @@ class WorkloadClient:
         self.history = context.history
         self.tally = context.tally
         self.closed_sessions: list[str] = []
+        self.is_upgrade_blocked = False
         self._client = context.clients["lb"]
         self._clock = context.environment.clock
         self._key_count = 0
@@ -157,6 +163,8 @@ class WorkloadClient:
                 elif error.code not in RETRYABLE_CODES:
                     self.history.end(operation, "refused")
                     return
+                if self.is_upgrade_blocked and _needs_finished_upgrade(operation):
+                    break
                 if once or (
                     not keep_retrying and self.random.random() > self.retry_probability
                 ):
@@ -344,6 +352,16 @@ class WorkloadClient:
 
     def pause(self, seconds: float) -> Deferred[None]:
         return deferLater(self._clock, seconds, lambda: None)
+
+
+def _needs_finished_upgrade(operation: Operation) -> bool:
+    """Return whether the shop refuses an operation while an older process is connected.
+
+    The error cannot tell: a client that retries it until its deadline gets ``timeout``.
+    """
+    call = CALLS[operation.call]
+    version = max(call.since, call.argument_versions.required_version(operation.args))
+    return call.is_staff_write and version > versions.OLDEST_SERVED
 
 
 def _comparable_outcome(operation: Operation) -> object:

@@ -53,6 +53,10 @@ A limit is needed because that shard may have been closed.
 class HostProvider(Protocol):
     """Provides a simulated or real host for each workload client."""
 
+    @property
+    def has_old_customers(self) -> bool:
+        """Whether a host has a client of the previous release, which never stops."""
+
     def clients(self, host: str) -> Mapping[str, GroupClient]:
         """Return a client for each group, on the given host."""
 
@@ -253,10 +257,15 @@ class Workload:
         return [w for w in self.watchers if is_small or w is self._item_watcher]
 
     def stop(self) -> None:
-        """Make every client stop after its current operation."""
+        """Make every client stop after its current operation.
+
+        They no longer retry a new feature that an old client blocks for good.
+        """
         self._is_stopped = True
         for caller in (*self._callers, *self._inventory_watchers):
             caller.stopping = True
+        for client in self._callers:
+            client.is_upgrade_blocked = self._host_provider.has_old_customers
 
     def probe(self, shards: Sequence[str]) -> None:
         """Start sending a test write to each group, to check that it is available."""

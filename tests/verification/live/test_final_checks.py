@@ -24,6 +24,8 @@ from tests.verification.live.runs import SCOPE, ScriptedRun
 class FinalPhaseTests(SynchronousTestCase):
     """Runs two users, one on each shard, against a scripted server."""
 
+    has_old_customers = False
+
     @override
     def setUp(self) -> None:
         self.group = ScriptedGroup()

@@ -70,6 +70,22 @@ class WorkloadClientTests(SynchronousTestCase):
         delayed = self.run_add_to_cart(error("unavailable"), ok(version=2))
         self.assertFalse(delayed.rate_limited)
 
+    def test_blocked_upgrade(self) -> None:
+        """Only a new feature is abandoned, and only if the upgrade cannot finish."""
+        self.caller.retry_probability = 1.0
+        for is_blocked, right, outcome in (
+            (True, "packing", "unknown"),
+            (True, "orders", "ok"),
+            (False, "packing", "ok"),
+        ):
+            self.caller.is_upgrade_blocked = is_blocked
+            self.answer(error("timeout"))
+            self.group.world.clock.callLater(5, self.answer, ok())
+            args = {"name": "app", "rights": [right]}
+            call = self.caller.call("operator", "create_token", args, key="k1")
+            self.assertEqual(self.group.run(call).outcome, outcome)
+            self.group.run(self.caller.pause(5))
+
     def test_log_out(self) -> None:
         """Logging out closes every session of the client, even if one is already
         closed.

@@ -68,7 +68,6 @@ class Maker(Clerk):
         """Replace or clear the item's list, while shoppers have its values in carts."""
         choices = self.random.sample(_CHOICES, self.random.randrange(len(_CHOICES) + 1))
         args = {"item": ITEM, "text_field": {"label": _LABEL, "choices": choices}}
-        # A key would have the call retried for ever if an upgrade never ends.
         await self.call(NAME, "change_item", args)
 
     async def announce_delay(self) -> None:
