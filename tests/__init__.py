@@ -7,7 +7,6 @@ change. ``CARTNET_EXAMPLES=50`` runs fifty times as many, with new ones each tim
 import math
 import os
 import sys
-from contextlib import suppress
 from typing import Any
 
 # Many containers disable bytecode caching. Each worker, and each process that a test
@@ -50,19 +49,4 @@ def _load_profile() -> None:
     settings.load_profile("cartnet")
 
 
-def _ignore_local_constants() -> None:
-    """Stop Hypothesis from drawing the literals of whichever modules are loaded.
-
-    Otherwise a test's examples depend on which other tests were collected or have run.
-    There is no setting for this. If Hypothesis renames its private function, this does
-    nothing, and ``test_fixed_examples.py`` fails.
-    """
-    with suppress(ImportError):
-        from hypothesis.internal.conjecture import providers
-
-        providers.is_local_module_file = lambda path: False
-
-
 _load_profile()
-if not TIMES:
-    _ignore_local_constants()

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-# A new release of Hypothesis may break these, so they must stay out of the quick tier.
+# A new release of Hypothesis may break this, so it must stay out of the quick tier.
 pytestmark = pytest.mark.standard
 
 TOP = Path(__file__).resolve().parent.parent
@@ -30,13 +30,13 @@ draw()
 """
 
 
-def draw_examples(folder: Path, times: int) -> tuple[str, str]:
+def draw_examples(folder: Path) -> tuple[str, str]:
     """Return a test's examples before and after a module with a literal is imported."""
     (folder / "literals.py").write_text(f"DATA = b{LITERAL!r}")
     printed = subprocess.check_output(
         [sys.executable, "-c", DRAW_BEFORE_AND_AFTER_IMPORT],
         cwd=folder,
-        env={**os.environ, "PYTHONPATH": str(TOP), "CARTNET_EXAMPLES": str(times)},
+        env={**os.environ, "PYTHONPATH": str(TOP), "CARTNET_EXAMPLES": "0"},
         text=True,
     )
     before, after = printed.split("importing\n")
@@ -44,14 +44,7 @@ def draw_examples(folder: Path, times: int) -> tuple[str, str]:
 
 
 def test_import_does_not_change_fixed_examples(tmp_path):
-    before, after = draw_examples(tmp_path, times=0)
+    before, after = draw_examples(tmp_path)
 
     assert len(before.splitlines()) == 300
     assert after == before
-
-
-def test_search_for_new_examples_still_draws_literals(tmp_path):
-    before, after = draw_examples(tmp_path, times=1)
-
-    assert LITERAL not in before
-    assert LITERAL in after

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import weakref
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -90,13 +91,12 @@ class HashTests(SynchronousTestCase):
         self, rows: dict[int, str], data: st.DataObject
     ) -> None:
         together, apart = Shelf(), Shelf()
-        self.addCleanup(together.connection.close)
-        self.addCleanup(apart.connection.close)
-        together.put(*rows.items())
-        for place in data.draw(st.permutations(list(rows))):
-            apart.put((place, "on the way"))
-            apart.put((place, rows[place]))
-        self.assertEqual(together.stored(), apart.stored())
+        with closing(together.connection), closing(apart.connection):
+            together.put(*rows.items())
+            for place in data.draw(st.permutations(list(rows))):
+                apart.put((place, "on the way"))
+                apart.put((place, rows[place]))
+            self.assertEqual(together.stored(), apart.stored())
 
 
 class FileTests(SynchronousTestCase):
