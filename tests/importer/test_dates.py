@@ -16,6 +16,8 @@ from cartnet.importer.uploads import discount_plan, review_plan
 from cartnet.shop.settings.model import Settings
 from tests.importer.files import by_row, csv_text, items, parse
 
+pytestmark = pytest.mark.standard
+
 ZONE = "Europe/Berlin"
 
 

@@ -20,6 +20,8 @@ from cartnet.web.files.plan_runners import PlanHost
 from tests.importer.importing_shop import ImportingShop, texts
 from tests.importer.uploads.layouts import Cell, Page, as_ods, as_xlsx
 
+pytestmark = pytest.mark.standard
+
 CATALOGUE = "id,name,price,stock\ntea,Tea,4.00,5\nmug,Mug,9.00,2\n"
 DELIVERY = "SKU,Add stock\ntea,12\nmug,3\n"
 

@@ -16,6 +16,8 @@ from cartnet.importer.rows.encodings import (
 from cartnet.importer.rows.errors import UnreadableFile
 from tests.importer.files import items, parse
 
+pytestmark = pytest.mark.standard
+
 
 def price_list(names, encoding):
     rows = (f"{n};{name};5,00\n" for n, name in enumerate(names.split(", ")))

@@ -9,6 +9,8 @@ from cartnet.shop.catalogue.details import FILTER_VALUES_MAX
 from tests.importer.files import csv_text
 from tests.importer.importing_shop import ImportingShop, texts
 
+pytestmark = pytest.mark.standard
+
 WOO = (
     "ID,Type,SKU,Name,Regular price,Stock,Parent,Attribute 1 name,Attribute 1 value(s),"
     "Attribute 2 name,Attribute 2 value(s)\n"

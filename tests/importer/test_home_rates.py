@@ -6,6 +6,8 @@ import pytest
 
 from tests.importer.importing_shop import ImportingShop, texts
 
+pytestmark = pytest.mark.standard
+
 RATES = [
     ("FR", "standard", "20"),
     ("DE", "standard", "19"),

@@ -12,6 +12,8 @@ from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.catalogue.results import DescribedItem
 from tests.importer.files import changes, compare, csv_text, items, parse, read
 
+pytestmark = pytest.mark.standard
+
 SCRIPTS = Path(__file__).parents[2] / "web_console/js/operator"
 FORM = (
     *("items/item_fields", "personal_text/text_field_settings", "products/variant"),

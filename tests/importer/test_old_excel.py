@@ -14,6 +14,8 @@ from cartnet.importer.rows.sheets import find_encoding_doubt, read_sheets
 from cartnet.importer.rows.workbooks import IMPORT_WORKBOOK_BYTES_MAX
 from cartnet.web.files.plan_runners import needs_child
 
+pytestmark = pytest.mark.standard
+
 POLISH = "Łyżka stołowa, żółć"
 ROWS = [[b"Name", b"Price"], ["Caño €".encode("cp1252"), 8.59], [b"007"]]
 

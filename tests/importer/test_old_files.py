@@ -15,6 +15,8 @@ from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.catalogue.results import DescribedItems
 from tests.importer.importing_shop import ImportingShop, texts
 
+pytestmark = pytest.mark.standard
+
 
 def shopify(price="20.00", stock=3, former="", name="Lamp"):
     return (

@@ -23,6 +23,8 @@ from tests.importer.files import (
     read,
 )
 
+pytestmark = pytest.mark.standard
+
 MAGENTO = """\
 sku,store_view_code,product_type,name,product_online,visibility,price,\
 configurable_variations,associated_skus

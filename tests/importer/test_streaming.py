@@ -15,6 +15,8 @@ from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 from tests.importer.files import csv_text, items, read
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252", "cp932"])
 def test_chunk_boundaries(encoding: str, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -93,7 +95,6 @@ def test_counts_do_not_depend_on_pages(seed: int) -> None:
         assert [item.id for item in plan.report("").items] == differing[:20]
 
 
-@pytest.mark.standard
 @pytest.mark.parametrize("new", ["I009000", "i9000"])
 def test_similar_id_is_found_in_a_skipped_page(new: str) -> None:
     shop = [f"i{n:06}" for n in range(100_000)]

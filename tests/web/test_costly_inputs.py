@@ -16,6 +16,8 @@ from tests.web import http_harness
 from tests.web.woocommerce.app_fixture import basic
 from tests.web.woocommerce.orders_fixture import OrdersTestCase
 
+pytestmark = pytest.mark.standard
+
 
 class CostlyInputTests(OrdersTestCase):
     def setUp(self):
@@ -83,7 +85,6 @@ class CostlyInputTests(OrdersTestCase):
         self.assertEqual(written["description"], "<p><strong>Big</strong></p>\n")
         self.assertEqual(places, ["thread"])
 
-    @pytest.mark.standard
     def test_long_description_is_converted_in_another_process(self):
         places = self.watch(html_markdown, "to_markdown")
         html = f"<!--{'x' * 1_000_000}--><b>Big</b>"

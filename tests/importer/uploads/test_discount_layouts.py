@@ -16,6 +16,8 @@ from cartnet.shop.settings.model import Settings
 from tests import cases
 from tests.importer.uploads.layouts import Cell, Page, as_csv, as_ods, as_xlsx
 
+pytestmark = pytest.mark.standard
+
 SHOP = Settings(currency="EUR", timezone="UTC")
 TITLES = {
     "code": ["Code", "Promo code", "Gutscheincode"],

@@ -23,6 +23,8 @@ from cartnet.replication.storage import journal, owner
 from cartnet.replication.storage.owner import Owner, StartError
 from cartnet.tools.init import upgrade
 
+pytestmark = pytest.mark.standard
+
 NAMES = ("lb0", "s1r0", "it0")
 PICTURE = "ef/ef1955ae757c8b966c83248350331bd3.gif"
 FILES = {

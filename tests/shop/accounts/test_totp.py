@@ -7,6 +7,7 @@ from typing import Any
 from unittest import mock
 
 import msgspec
+import pytest
 from cryptography.hazmat.primitives.hashes import SHA1
 from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from twisted.internet.defer import fail
@@ -18,6 +19,8 @@ from cartnet.shop.notifications.notice_job import NoticeJob
 from cartnet.shop.notifications.owner import Owner
 from tests.shop.market import PASSWORD
 from tests.shop.orders.cases import MarketCase
+
+pytestmark = pytest.mark.standard
 
 
 class CodeTests(SynchronousTestCase):

@@ -13,6 +13,8 @@ from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.memory import EPOCH
 from tests.shop.pricing.places import BELFAST, HOME, LONDON, PARIS, TENERIFE
 
+pytestmark = pytest.mark.standard
+
 FRANCE = {"country": "FR", "rate": "20"}
 AUSTRIA = {"country": "AT", "rate": "20"}
 

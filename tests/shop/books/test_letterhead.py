@@ -12,6 +12,8 @@ from cartnet.shop.documents.results import Document
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.documents.validators import values
 
+pytestmark = pytest.mark.standard
+
 EXPORT = "Tax-free export."
 RATES = [
     {"country": "DE", "rate": "19"},

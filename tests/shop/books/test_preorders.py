@@ -13,6 +13,8 @@ from cartnet.shop.documents.results import Document
 from cartnet.shop.machines import old_rules
 from tests.shop.books.bookshop import Bookshop
 
+pytestmark = pytest.mark.standard
+
 DATE, LATER = "2099-03-01", "2099-04-01"
 
 

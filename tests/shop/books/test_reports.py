@@ -8,6 +8,8 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.books import reports
 from tests.shop.books.bookshop import ADDRESS
 
+pytestmark = pytest.mark.standard
+
 FRANCE = {**ADDRESS, "country": "FR", "postcode": "75001", "city": "Paris"}
 
 

@@ -15,6 +15,8 @@ from tests.shop.books.bookshop import ADDRESS
 from tests.shop.choices.roastery import EMAIL, GRIND, Choices, Roastery, chosen
 from tests.shop.preorders.workshop import refusal, texts
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def shop():

@@ -11,6 +11,8 @@ from tests.shop.books.bookshop import GERMANY, Bookshop
 from tests.shop.customers.debt_cases import DEBTS, EMAIL, Debts, is_erasable, ship
 from tests.shop.staff_orders.entries import PHONE_ORDER, cancel, enter, reread
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def shop(request):

@@ -15,6 +15,8 @@ from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 from tests.shop.notifications.samples import latest
 
+pytestmark = pytest.mark.standard
+
 OLD, NEW = "ada@old.example", "ada@new.example"
 
 

@@ -19,6 +19,8 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from tests.shop.books.bookshop import ADDRESS, Bookshop
 
+pytestmark = pytest.mark.standard
+
 EMAIL = "zoë_m@straße.de"
 
 

@@ -15,6 +15,8 @@ from tests.shop.log_fixture import inventory
 from tests.shop.market import Market
 from tests.shop.refusals import error_of
 
+pytestmark = pytest.mark.standard
+
 ITEMS = {
     "shirt": {"price": 2000, "category": "Men  >  Tops", "group": "shirts"},
     "cap": {"price": 1000, "category": "Mental", "extra_categories": ["Women > Hats"]},

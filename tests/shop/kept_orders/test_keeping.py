@@ -10,6 +10,8 @@ from tests.shop.kept_orders.shop import EMAIL, PASSWORD, Shop
 from tests.shop.refusals import code_of, reason_of
 from tests.shop.staff_orders.entries import cancel, draft, enter, link, reread
 
+pytestmark = pytest.mark.standard
+
 
 def test_the_account_gets_the_order_and_no_event_is_recorded(shop, shard):
     order = shop.buy_as_guest(shard)

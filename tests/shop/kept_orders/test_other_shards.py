@@ -14,6 +14,8 @@ from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of
 from tests.shop.staff_orders.entries import MUG, enter, reread
 
+pytestmark = pytest.mark.standard
+
 NEW = {"email": "new@example.com", **PASSWORD}
 
 

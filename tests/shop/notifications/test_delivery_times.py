@@ -10,6 +10,8 @@ from tests.fake_stripe.server import FakeStripe
 from tests.shop.order_table.kinds import KINDS
 from tests.shop.order_table.shop import BUYER, DELIVERY, PARCEL, TableShop
 
+pytestmark = pytest.mark.standard
+
 USUAL = "Delivery in 2\N{EN DASH}4 working days"
 EXTENDED = "Delivery in 12\N{EN DASH}14 working days"
 AFTER_PAYING = " after you send the payment"

@@ -10,6 +10,8 @@ from tests.shop.notifications.daily_mails import LowStockShop
 from tests.shop.staff_orders.entries import PHONE_ORDER, enter
 from tests.shop.swaps.shop import units
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def shop():

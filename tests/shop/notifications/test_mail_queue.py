@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from twisted.internet.defer import Deferred, fail
 
 from cartnet.base.errors import ApiError
@@ -30,6 +31,8 @@ from tests.shop.notifications.mail_queue_case import (
     MailQueueCase,
     ScriptedMailer,
 )
+
+pytestmark = pytest.mark.standard
 
 
 class MailQueueTests(MailQueueCase):

@@ -21,6 +21,8 @@ from tests.shop import market
 from tests.shop.market import PASSWORD
 from tests.shop.notifications.notice_shop import NoticeShop
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def shop(request, monkeypatch):

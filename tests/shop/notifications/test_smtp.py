@@ -29,6 +29,8 @@ from tests.shop.notifications.smtp_case import (
     reactor,
 )
 
+pytestmark = pytest.mark.standard
+
 PERMANENT = (
     "550 5.1.1 <ann@example.org>: Recipient address rejected: User unknown",
     "550-5.1.1 The account does not exist.\r\n550 5.1.1 Check for typos.",
@@ -121,7 +123,6 @@ class MessageTests(SmtpTestCase):
 class ReplyTests(SmtpTestCase):
     """Failures are classified as affecting one mail or all, and as permanent or not."""
 
-    @pytest.mark.standard
     async def test_negative_replies_reject_one_mail(self) -> None:
         """Replies to RCPT and to the message reject one mail, and name no address."""
         for step in ("RCPT", "DATA"):

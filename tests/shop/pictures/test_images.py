@@ -32,6 +32,8 @@ from tests.shop.pictures.photos import (
     small,
 )
 
+pytestmark = pytest.mark.standard
+
 KINDS = ["JPEG", "PNG", "WEBP", "AVIF", "GIF"]
 XMP = f'<x:xmpmeta xmlns:x="adobe:ns:meta/">{CAMERA}</x:xmpmeta>'.encode()
 

@@ -6,6 +6,8 @@ import pytest
 
 from tests.shop.preorders.workshop import DATE, refusal
 
+pytestmark = pytest.mark.standard
+
 HOLDER = "preorder:vase"
 ONE = [{"item": "vase", "quantity": 1}]
 

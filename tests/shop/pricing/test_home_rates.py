@@ -16,6 +16,8 @@ from tests.shop.books.bookshop import ADDRESS, GERMANY, Bookshop
 from tests.shop.documents.validators import values
 from tests.shop.pricing.places import BELFAST, HOME, LONDON, MONACO, PARIS, TENERIFE
 
+pytestmark = pytest.mark.standard
+
 ON_HELIGOLAND = {"street": "Weg 1", "postcode": "27498", "city": "Helgoland"}
 ON_HELIGOLAND["address"] = "Weg 1\n27498 Helgoland"
 UNITS = {"mug": 1, "book": 1}

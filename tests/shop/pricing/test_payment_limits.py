@@ -7,6 +7,8 @@ from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from tests.shop.books.bookshop import ADDRESS, GERMANY, Bookshop
 from tests.shop.notifications.samples import latest
 
+pytestmark = pytest.mark.standard
+
 PARCEL, PICKUP = GERMANY["shipping_methods"]
 [TRANSFER] = GERMANY["payment_methods"]
 ANYWHERE = {"id": "on_delivery"}

@@ -12,6 +12,8 @@ from cartnet.shop.catalogue import bulk_changes
 from cartnet.shop.search.indexer import Indexer
 from tests.shop.market import Market
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture
 def market() -> Iterator[Market]:

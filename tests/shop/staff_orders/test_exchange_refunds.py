@@ -12,6 +12,8 @@ from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of
 from tests.shop.staff_orders.entries import MUG, cancel, draft, enter, link, reread
 
+pytestmark = pytest.mark.standard
+
 CUP = {"item": "cup", "quantity": 1}
 
 

@@ -28,6 +28,8 @@ from tests.shop.staff_orders.invoice_cases import (
     mark,
 )
 
+pytestmark = pytest.mark.standard
+
 
 def test_order_is_placed_at_once_and_survives_its_due_date(shop):
     order = enter(shop, ON_INVOICE)

@@ -19,6 +19,8 @@ from tests.shop.staff_orders.entries import (
     token,
 )
 
+pytestmark = pytest.mark.standard
+
 LOGIN = {"username": "kim", **PASSWORD}
 
 

@@ -19,6 +19,8 @@ from tests.shop.staff_orders.entries import (
     token,
 )
 
+pytestmark = pytest.mark.standard
+
 PARCEL = {"id": "parcel", "name": "Parcel", "price": 490, "countries": ["*"]}
 FREIGHT = {"id": "freight", "name": "Freight", "price": 2380, "countries": ["*"]}
 NO_BULKY = {"excluded_classes": ["Bulky"]}

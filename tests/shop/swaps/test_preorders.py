@@ -7,6 +7,8 @@ import pytest
 from tests.shop.refusals import code_of
 from tests.shop.swaps.shop import kinds, units
 
+pytestmark = pytest.mark.standard
+
 MARCH, MAY, JUNE, JULY = (f"2099-0{month}-01" for month in "3567")
 
 

@@ -9,6 +9,8 @@ from tests.shop.refusals import code_of, error_of, reason_of
 from tests.shop.staff_orders.entries import token
 from tests.shop.swaps.shop import kinds, quantities, units
 
+pytestmark = pytest.mark.standard
+
 CHANGED = ("lines", "changes", "documents", "at_checkout", "shipping_holds")
 
 

@@ -7,6 +7,8 @@ import pytest
 from tests.shop.refusals import reason_of
 from tests.shop.swaps.shop import TEXT_FIELD, units
 
+pytestmark = pytest.mark.standard
+
 
 @pytest.fixture(autouse=True)
 def _printable(shop):

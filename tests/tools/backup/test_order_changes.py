@@ -32,6 +32,8 @@ from tests.tools.backup.reconciliation import (
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 from tests.verification.offline.trade import Trade
 
+pytestmark = pytest.mark.standard
+
 
 def sold(shop):
     return {item: STOCK - left for item, left in stock(shop).items() if left != STOCK}

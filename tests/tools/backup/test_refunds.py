@@ -45,6 +45,8 @@ lazy from cartnet.tools.backup.working_copy import ShopCopy
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
+pytestmark = pytest.mark.standard
+
 
 def refunds(shop: ShopCopy) -> set[tuple[Any, ...]]:
     query = "SELECT order_index, refund, amount, status FROM refunds"

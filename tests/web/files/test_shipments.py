@@ -14,6 +14,8 @@ from cartnet.web.files.shipment_orders import reason_not_to_ship
 from tests.web.files.shipping_desk import ADDRESS, TITLES, ShippingDesk, outcomes
 from tests.web.http_harness import asset_folder
 
+pytestmark = pytest.mark.standard
+
 ELSEWHERE = ADDRESS | {"name": "Ute Rau", "line1": "Weg 1", "postcode": "10969"}
 WITH_RECIPIENT = "Order,Tracking,Recipient,Postcode\n"
 

@@ -13,6 +13,8 @@ from tests.web.http_harness import HttpResponse
 from tests.web.pages.page_cache_fixture import CachingTestCase
 from tests.web.pages.shop_fixture import PROXY
 
+pytestmark = pytest.mark.standard
+
 WEBKIT = "AppleWebKit/537.36 (KHTML, like Gecko)"
 CHROME = f"Mozilla/5.0 (X11; Linux x86_64) {WEBKIT} Chrome/140.0.0.0 Safari/537.36"
 GOOGLE = "https://www.google.de/"

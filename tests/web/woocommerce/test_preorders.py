@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.web.woocommerce.orders_fixture import OrdersTestCase
+
+pytestmark = pytest.mark.standard
 
 DATE, TEXT = "2027-03-31", "=<b>Zoë</b> & 李"
 

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 from itertools import count
 
+import pytest
+
 from tests.web.woocommerce.orders_fixture import OrdersTestCase
+
+pytestmark = pytest.mark.standard
 
 DATE = "2099-03-31"
 OTHER_LINES = ("tax_lines", "shipping_lines", "coupon_lines")

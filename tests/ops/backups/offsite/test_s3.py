@@ -16,6 +16,8 @@ from cartnet.config.configuration import parse
 from cartnet.ops.backups.offsite import s3
 from cartnet.ops.backups.offsite.bucket import BucketError, open_bucket
 
+pytestmark = pytest.mark.standard
+
 CHECKSUM = "x-amz-checksum-sha256"
 
 
