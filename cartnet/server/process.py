@@ -30,6 +30,7 @@ from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 from cartnet.server import last_upload
+from cartnet.server.system_environment import release_free_memory
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.assembly.rate_limits import unknown_calls
 from cartnet.shop.catalogue.calls import GET_INVENTORY
@@ -223,6 +224,7 @@ class Process(Service):
         if self._run_recorder is not None:
             self._run_recorder.start()
         await self._report_when_serving()
+        release_free_memory()  # Starting leaves a few megabytes unused.
         if self._plan.sample and self._console is not None and self.running:
             await self._load_sample(self._console)
 

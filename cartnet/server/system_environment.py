@@ -272,16 +272,24 @@ def limit_retained_memory() -> None:
 
     By default, glibc raises its threshold for "large" to the largest block freed so
     far. Every thread that has hashed a password would then keep Argon2's 19 MiB for
-    good.
+    good. The threads also share two arenas, because each keeps its own free space.
     """
     if platform.libc_ver()[0] == "glibc":
         mallopt = ctypes.CDLL(None).mallopt
         mallopt(_M_MMAP_THRESHOLD, _RETAINED_BYTES_MAX)
         mallopt(_M_TRIM_THRESHOLD, _RETAINED_BYTES_MAX)
+        mallopt(_M_ARENA_MAX, 2)
+
+
+def release_free_memory() -> None:
+    """Make glibc return the free pages between its blocks to the system."""
+    if platform.libc_ver()[0] == "glibc":
+        ctypes.CDLL(None).malloc_trim(0)
 
 
 _M_TRIM_THRESHOLD: Final = -1
 _M_MMAP_THRESHOLD: Final = -3
+_M_ARENA_MAX: Final = -8
 _RETAINED_BYTES_MAX: Final = 4 * 1024**2
 
 

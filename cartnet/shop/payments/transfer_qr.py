@@ -6,7 +6,7 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import TYPE_CHECKING, Final
 
-import segno
+lazy import segno
 
 from cartnet.base.i18n import pgettext, use_language
 from cartnet.shop.addresses.model import EU_COUNTRIES

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 import msgspec
-import segno
+lazy import segno
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.routes import args_with_address
