@@ -204,6 +204,7 @@ class SimulatedReviews:
                 email in SUBSCRIBERS
                 and "marketing_consent" in checkout.args
                 and checkout.response["number"] > last_numbers.get(email, 0)
+                and not self._may_be_readdressed(checkout.response["id"])
             ):
                 self._tally.reached["a customer consented anew"] += (
                     email in last_numbers
@@ -213,6 +214,14 @@ class SimulatedReviews:
                     checkout.response["id"] in consenting,
                     checkout,
                 )
+
+    def _may_be_readdressed(self, order: str) -> bool:
+        """Return whether an order's email may have changed, which ends its consent."""
+        return any(
+            each.args["order"] == order and "email" in each.args.get("contact", ())
+            for outcome in ("ok", "unknown")
+            for each in self._calls("correct_order", outcome)
+        )
 
     def _unsubscribes_of(self, checkout: Operation) -> list[Operation]:
         email = checkout.args.get("contact", {}).get("email")
