@@ -502,6 +502,13 @@ def test_a_quantity_replaces_the_stock_with_a_warning(shop, title) -> None:
     assert (offered_columns(report), shop.stocks["tea"]) == ([title], 12)
 
 
+def test_a_delivery_of_untracked_items_is_offered_before_it_sets_prices(shop) -> None:
+    shop.ask("change_item", shop.operator, item="mug", track_stock=False)
+    report = shop.import_text("SKU,Price,Menge\nmug,1.10,12\n")
+    assert offered_columns(report) == ["Menge"]
+    assert "The file's names and prices apply to 1 item: mug" in texts(report)
+
+
 @pytest.mark.parametrize("cells", ["TEA 250G,", "Tea,1.10"])
 def test_a_quantity_that_equals_the_stock_may_be_a_delivery(shop, cells) -> None:
     report = shop.import_text(f"SKU,Name,Price,Menge\ntea,{cells},5\n")

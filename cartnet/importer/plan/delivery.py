@@ -12,7 +12,7 @@ A delivery note has the supplier's names and prices, so they apply only to new p
   export apply unless it fills ``add_stock``.
 
 A list's column such as ``Quantity``, ``Qty`` or ``Menge`` is read as the stock, with a
-warning if the file changes the count, name or price of a product whose stock is
+warning if the file changes an existing product's name or price, or a stock that is
 tracked. One such as ``Delivered``, ``Liefermenge`` or ``Qty (received)`` is ignored,
 with a warning if the shop has any of the file's products. In both cases, the import
 page asks whether the column is a delivery. To add its units with the command, pass an
@@ -67,6 +67,11 @@ _DETAILS_IGNORED: Final = Note(
 _READ_AS_STOCK: Final = Note(
     "The file's quantities may be a delivery, but were read as the stock. They replace"
     " the shop's count of {items}",
+    is_warning=True,
+)
+_READ_AS_LIST: Final = Note(
+    "The file's quantities may be a delivery, but were read as the stock. The file's"
+    " names and prices apply to {items}",
     is_warning=True,
 )
 _NOT_READ: Final = Note(
@@ -250,14 +255,14 @@ class Delivery:
         ignored, stock = self._doubtful_titles[self._parsed.sheet_index(row)]
         if ignored:
             offer(_NOT_READ, ignored)
-        if not (stock and old.track_stock):
+        if not stock:
             return
-        if changes.keys() & {"stock", "track_stock"}:
+        if old.track_stock and changes.keys() & {"stock", "track_stock"}:
             units = changes.get("stock", "unlimited")
             offer(_READ_AS_STOCK, stock, f"{units} instead of {old.stock}")
         elif item.stock is not None and changes.keys() & {"name", "price"}:
-            # A delivery may happen to equal the stock.
-            offer(_READ_AS_STOCK, stock, f"{old.stock}, as before")
+            # The item is untracked, or the delivery happens to equal its stock.
+            offer(_READ_AS_LIST, stock)
 
     def quantity_of(self, row: int) -> int | None:
         """Return the number of units that a row adds, if it has one."""
