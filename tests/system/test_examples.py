@@ -150,7 +150,7 @@ class PaymentsTests(SynchronousTestCase):
 
 
 def test_measured_cluster_starts_only_once_it_serves(tmp_path: Path) -> None:
-    """A new group names its leader before its replicas serve."""
+    """Waiting for a leader is not enough, because a new replica must still catch up."""
     cluster = runpy.run_path(str(EXAMPLES / "measure.py"))["Cluster"](tmp_path)
     refusals = dict.fromkeys(cluster.ports["lb"], 2)
 

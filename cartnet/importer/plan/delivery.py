@@ -210,7 +210,7 @@ class Delivery:
 
     @property
     def _has_column(self) -> bool:
-        """True if the file has a column of additions, and the shop can add them."""
+        """True if the file has the column ``add_stock``, and the shop is upgraded."""
         return self._parsed.has_column_of_additions and self._is_upgraded
 
     def keep_stock(
@@ -246,7 +246,10 @@ class Delivery:
     def warn_of_unread_delivery(
         self, row: int, old: DescribedItem, item: StagedItem, changes: Mapping[str, Any]
     ) -> None:
-        """Offer to add a column that may hold a delivery. The import page asks."""
+        """Warn if a column that may hold a delivery is not added to the stock.
+
+        The import page turns this warning into a question.
+        """
 
         def offer(note: Note, title: str, detail: str = "") -> None:
             option = "columns", f"add_stock={title}"

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 class LocalHosts:
     """Gives each simulated customer its own connections, all from this process."""
 
-    has_old_customers = False
+    is_old_client_connected = False
 
     def __init__(
         self,

@@ -170,7 +170,7 @@ class SimulatedCluster:
     :ivar on_step: called with a replica after each of its steps.
     :ivar old_release: the release that the cluster is upgraded from, if any.
     :ivar has_old_clients: whether customers may use the old release's client.
-    :ivar has_old_customers: whether any customer has been given that client.
+    :ivar is_old_client_connected: whether any customer does use that client.
     :ivar old_hosts: the hosts that run the old release when they next start.
     :ivar stripe: the Stripe account of the replicas that start from now on, if any.
     :ivar checked_first_bytes: the size of the largest database file that a replica
@@ -209,7 +209,7 @@ class SimulatedCluster:
         self.checked_first_bytes = STARTUP_SCRUB_BYTES_MAX
         self.old_release = old_release
         self.has_old_clients = True
-        self.has_old_customers = False
+        self.is_old_client_connected = False
         self.stripe: SimulatedStripe | None = None
         self._configuration_text = configuration
         self._plan = ProcessPlan(self.configuration, self.topology.names)
@@ -485,7 +485,7 @@ class SimulatedCluster:
         if self.old_release is not None and self.has_old_clients:
             chance = self.random(f"{host} release").random()
             if chance < OLD_CLIENT_FRACTION:
-                self.has_old_customers = True
+                self.is_old_client_connected = True
                 return self.old_clients(host)
         return self.new_clients(host)
 

@@ -355,9 +355,10 @@ class WorkloadClient:
 
 
 def _needs_finished_upgrade(operation: Operation) -> bool:
-    """Return whether the shop refuses an operation while an older process is connected.
+    """Return whether an operation is a staff write that uses a new release's feature.
 
-    The error cannot tell: a client that retries it until its deadline gets ``timeout``.
+    The shop refuses these while an older process is connected. Its error does not
+    identify them, because a client that retries until its deadline gets ``timeout``.
     """
     call = CALLS[operation.call]
     version = max(call.since, call.argument_versions.required_version(operation.args))

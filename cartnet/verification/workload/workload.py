@@ -54,8 +54,11 @@ class HostProvider(Protocol):
     """Provides a simulated or real host for each workload client."""
 
     @property
-    def has_old_customers(self) -> bool:
-        """Whether a host has a client of the previous release, which never stops."""
+    def is_old_client_connected(self) -> bool:
+        """True if a customer uses the previous release's client.
+
+        That client stays connected until the run ends, so the upgrade cannot finish.
+        """
 
     def clients(self, host: str) -> Mapping[str, GroupClient]:
         """Return a client for each group, on the given host."""
@@ -259,13 +262,14 @@ class Workload:
     def stop(self) -> None:
         """Make every client stop after its current operation.
 
-        They no longer retry a new feature that an old client blocks for good.
+        From now on, they do not retry a call that needs a finished upgrade, if a client
+        of the previous release keeps the upgrade from finishing.
         """
         self._is_stopped = True
         for caller in (*self._callers, *self._inventory_watchers):
             caller.stopping = True
         for client in self._callers:
-            client.is_upgrade_blocked = self._host_provider.has_old_customers
+            client.is_upgrade_blocked = self._host_provider.is_old_client_connected
 
     def probe(self, shards: Sequence[str]) -> None:
         """Start sending a test write to each group, to check that it is available."""

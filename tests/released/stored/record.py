@@ -227,7 +227,7 @@ class Record(msgspec.Struct):
     def _undo_new_failures(
         self, today: dict[str, Any], released: dict[str, Any]
     ) -> None:
-        """Undo an attempt to send waiting mail, which may come before the question.
+        """Remove the effects of mail attempts since the opening from today's response.
 
         Without a mail server, a first attempt starts a failure, and a retry describes
         the refused connection in today's words.

@@ -24,7 +24,7 @@ from tests.verification.live.runs import SCOPE, ScriptedRun
 class FinalPhaseTests(SynchronousTestCase):
     """Runs two users, one on each shard, against a scripted server."""
 
-    has_old_customers = False
+    is_old_client_connected = False
 
     @override
     def setUp(self) -> None:

@@ -1,4 +1,4 @@
-"""Tests for the clerk's check that no correction undoes another."""
+"""Tests for invariant O2: two simultaneous corrections of an order both take effect."""
 
 from __future__ import annotations
 

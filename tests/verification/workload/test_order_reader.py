@@ -1,4 +1,4 @@
-"""Tests for the check that an order event is the same whenever it is read."""
+"""Tests for invariant F1: reading an order event again gives the same order."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ EUR, CHF, SELLER = {"currency": "EUR"}, {"currency": "CHF"}, {"seller": {"name":
 
 
 def read_repeatedly(*versions: dict[str, Any]) -> None:
-    """Read the first event once for each version of its order's fields."""
+    """Give a reader the same event several times, each with other order fields."""
     context = ClientContext(
         {"lb": Mock()}, Mock(), Random(1), OperationHistory(), Tally(), Scope()
     )

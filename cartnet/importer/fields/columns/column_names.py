@@ -432,7 +432,10 @@ def is_delivery_title(title: str) -> bool:
 
 
 def is_quantity_title(title: str) -> bool:
-    """Return whether a title of stock may also mean a delivery or a pack's size."""
+    """Return whether a column's title is a plain word for quantity, such as "Qty".
+
+    Such a column may hold the stock, a delivery or the size of a pack.
+    """
     return role_of(title) in map(role_of, _QUANTITY_TITLES.split("|"))
 
 

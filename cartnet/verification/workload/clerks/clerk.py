@@ -235,8 +235,8 @@ class Clerk(WorkloadClient):
     def _is_explained(self, correction: Operation, order: dict[str, Any]) -> bool:
         """Return whether an order has the value of a correction, or of a later one.
 
-        Another client may correct the same field, in this order or in one that it
-        follows. That may take effect later, unless it ended before this one began.
+        Another client may correct the same field, in this order or in a linked one. Its
+        value may win, unless its call ended before ``correction`` began.
         """
         [(name, value)] = correction.args["contact"].items()
         shown = order["contact"].get(name)
