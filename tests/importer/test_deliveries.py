@@ -529,6 +529,38 @@ def test_delivered_units_never_become_the_stock(shop, title) -> None:
     assert shop.stocks["tea"] == 17
 
 
+@pytest.mark.parametrize("titles", ["Stock,Menge", "Menge,Stock"])
+def test_a_quantity_beside_the_stock_may_be_a_delivery(shop, titles) -> None:
+    text = f"SKU,Price,{titles}\ntea,1.10,12,12\n"
+    assert offered_columns(shop.try_import(text, dry_run=True)) == ["Menge"]
+    assert offered_columns(shop.import_text(text, "add_stock=Menge")) == []
+    assert (shop.items["tea"].price, shop.stocks["tea"]) == (400, 17)
+
+
+def test_a_delivery_is_offered_although_the_stock_is_kept(shop) -> None:
+    report = shop.import_text("SKU,Price,Menge\ntea,1.10,12\n", "stock=")
+    assert offered_columns(report) == ["Menge"]
+
+
+@pytest.mark.parametrize(
+    "title",
+    [
+        *(
+            "Delivery qty",
+            "Ship qty",
+            "Qty sent",
+            "Qty dispatched",
+            "Qty ordered",
+            "Pcs",
+        ),
+        *("Liefer-Menge", "Gel. Menge", "Bestellmenge", "Menge Stk", "Q.tà", "Кол-во"),
+    ],
+)
+def test_other_titles_of_quantities_are_offered(shop, title) -> None:
+    report = shop.import_text(f"SKU,Price,{title}\ntea,1.10,12\n")
+    assert (offered_columns(report), shop.stocks["tea"]) == ([title], 5)
+
+
 def test_delivered_units_are_offered_before_ordered_ones(shop) -> None:
     report = shop.import_text("SKU,Menge,Geliefert\ntea,12,10\n")
     assert offered_columns(report) == ["Geliefert", "Menge"]
@@ -547,6 +579,7 @@ def test_delivered_units_are_offered_before_ordered_ones(shop) -> None:
         ("SKU,Qty,Delivered,Add stock\ntea,12,12,12\n", {}),
         ("SKU,Name,Delivered\ntea,Tea,12\n", {"columns": "add_stock="}),
         ("SKU,Name,Date delivered,Price (delivered)\ntea,Tea,today,4.00\n", {}),
+        ("SKU,Price,Min. order qty,Pack quantity,Delivery\ntea,4.00,6,12,3\n", {}),
         ("sku,product_online,price,qty\ntea,1,4.00,12\n", {}),
     ],
 )

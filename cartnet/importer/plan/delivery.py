@@ -13,10 +13,11 @@ A delivery note has the supplier's names and prices, so they apply only to new p
 
 A list's column such as ``Quantity``, ``Qty`` or ``Menge`` is read as the stock, with a
 warning if the file changes an existing product's name or price, or a stock that is
-tracked. One such as ``Delivered``, ``Liefermenge`` or ``Qty (received)`` is ignored,
-with a warning if the shop has any of the file's products. In both cases, the import
-page asks whether the column is a delivery. To add its units with the command, pass an
-option such as ``--columns add_stock=Menge``.
+tracked. Beside a column such as ``Stock`` it is ignored, and so is any column such as
+``Delivered``, ``Liefermenge``, ``Qty ordered`` or ``Pcs``. That gives a warning if the
+shop has any of the file's products. After either warning, the import page asks whether
+the column is a delivery. To add its units with the command, pass an option such as
+``--columns add_stock=Menge``.
 """
 
 from __future__ import annotations
@@ -32,6 +33,7 @@ from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_SHOWN_ITEMS_MAX, S
 from cartnet.importer.fields.columns.column_names import (
     is_delivery_title,
     is_quantity_title,
+    may_name_delivery,
 )
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
@@ -75,7 +77,7 @@ _READ_AS_LIST: Final = Note(
     is_warning=True,
 )
 _NOT_READ: Final = Note(
-    "The file seems to have a column of delivered units, which was ignored. Nothing is"
+    "The file may have a column of delivered units, which was ignored. Nothing is"
     " added, and the file's names and prices apply to {items}",
     is_warning=True,
 )
@@ -168,8 +170,12 @@ def _find_doubtful_titles(table: Table) -> _DoubtfulTitles:
         return _DoubtfulTitles()
     stock = header.title_of("stock")
     is_chosen = "stock" in options.columns or options.signed_stock == "set"
+    ignored = [*filter(is_delivery_title, header.left_out)]
+    # A row with the prices of several variants cannot add to their stock.
+    if not header.variants:
+        ignored += filter(may_name_delivery, header.left_out)
     return _DoubtfulTitles(
-        next(filter(is_delivery_title, header.left_out), ""),
+        ignored[0] if ignored else "",
         stock if is_quantity_title(stock) and not is_chosen else "",
     )
 

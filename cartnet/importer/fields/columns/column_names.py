@@ -357,6 +357,13 @@ _QUANTITY_TITLES: Final = (
     "|quantidade|aantal|antal|ilosc|mnozstvi|количество|miktar|数量|จำนวน"
 )
 
+_QUANTITY_WORD: Final = re.compile(
+    rf"\b({_QUANTITY_TITLES}|bestellmenge|anz|stk|pcs|pieces|units|q ta|кол во)\b"
+)
+_ORDER_WORD: Final = re.compile(
+    r"\b(delivery|ship|sent|dispatched|order(ed)?|liefer|gel|bestell(te?)?)\b"
+)
+
 _NAME_OF: Final = re.compile(r"(наименование|наименування) \w+( (и |та )?услуг)?")
 """Matches a normalised title for a column of names, such as "Наименование работ"."""
 
@@ -437,6 +444,16 @@ def is_quantity_title(title: str) -> bool:
     Such a column may hold the stock, a delivery or the size of a pack.
     """
     return role_of(title) in map(role_of, _QUANTITY_TITLES.split("|"))
+
+
+def may_name_delivery(title: str) -> bool:
+    """Return whether a delivery note could give its quantities this title.
+
+    "Qty ordered" and "Pcs" are such titles, but "Pack quantity" is not.
+    """
+    rest, count = _QUANTITY_WORD.subn("", _normalise_without_brackets(title))
+    is_bare = not _ORDER_WORD.sub("", rest).strip()
+    return is_quantity_title(title) or (count > 0 and is_bare)
 
 
 def is_newer_id_title(title: str) -> bool:
