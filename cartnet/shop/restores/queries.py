@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from cartnet.shop.orders import due_dates
 from cartnet.shop.orders.responses import stored_currency
-from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE
+from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, IS_OWED_ON_DELIVERY
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds import history
 from cartnet.shop.restores import rules
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
 REVIEW_ORDERS_LISTED_MAX: Final = 500
 """The most orders in each list of the review of a restore. The newest come first."""
 
-_UNPAID: Final = "log_index IN (SELECT log_index FROM holds WHERE ends_at > 0)"
+_HAS_DEADLINE: Final = "log_index IN (SELECT log_index FROM holds WHERE ends_at > 0)"
 _UNSHIPPED: Final = (
     "placed_at IS NOT NULL AND status IS NULL"
     " AND (delivery IS NULL OR delivery = 'packed')"
@@ -27,8 +28,10 @@ _UNSHIPPED: Final = (
 def list_orders(tables: Tables, _: object = None) -> ShardOrders:
     review = rules.latest(tables)
     last = review.last_order if review else 0
+    on_invoice, _times = due_dates.owed_sql(tables)
+    is_owed = f"placed_at IS NOT NULL AND ({on_invoice} OR {IS_OWED_ON_DELIVERY})"
     return ShardOrders(
-        _list(tables, _UNPAID, last),
+        _list(tables, f"({_HAS_DEADLINE} OR {is_owed})", last),
         _list(tables, _UNSHIPPED, last),
         _list(tables, HAS_REFUND_DUE, last, shows_refunds=True),
     )

@@ -49,7 +49,8 @@ class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar ends_at: The time at which the review ends unless staff finish it.
     :ivar last_number: The last order number before the gap that the restore left, or 0.
         It and ``next_number`` are null if there is no gap.
-    :ivar unpaid: The orders from before the restore that are kept from expiring.
+    :ivar unpaid: The orders from before the restore that are kept from expiring, or are
+        still to be paid on delivery or on invoice.
     :ivar unshipped: The orders from before the restore that are waiting to be shipped.
     :ivar missing_shards: The shards that did not answer, whose orders are not listed.
     :ivar access: For the operator only, everything that has access to the shop. The

@@ -8,9 +8,9 @@ import pytest
 
 from cartnet.shop.orders import rules as orders
 from tests.shop.crossings.backups import back_up, restore
-from tests.shop.crossings.shop import BUYER, EMAIL, HOUR
+from tests.shop.crossings.shop import BUYER, EMAIL, HOUR, bags
 from tests.shop.refusals import code_of
-from tests.shop.staff_orders.entries import cancel, link
+from tests.shop.staff_orders.entries import cancel, enter, link
 
 pytestmark = pytest.mark.full
 
@@ -45,6 +45,23 @@ def test_drop_opens_again_with_its_sale_and_its_whole_stock(shop, tmp_path):
     assert shop.get(order)["held_by"] == ["preorder:kenya"]
     assert order["number"] > lost["number"]
     assert shop.stocks() == (9, 10)
+
+
+def test_review_lists_the_debts_whose_payments_may_be_lost(shop, tmp_path):
+    methods = [{"id": "bank_transfer", "days": 14}, {"id": "on_delivery"}]
+    shop.change_settings(payment_methods=methods)
+    line = bags("peru", Filter=1)
+    cash = enter(shop, {"lines": [line], "payment_method": "on_delivery", **BUYER})
+    billed, paid = shop.on_invoice(), shop.on_invoice()
+    shop.ship(cash), shop.ship(billed), shop.pay(paid)
+    backup = back_up(shop, tmp_path)
+    shop.pay(cash), shop.pay(billed)
+
+    restore(shop, backup)
+    shop.on_invoice()
+
+    unpaid = shop.staff("get_restore_review")["review"]["unpaid"]["orders"]
+    assert {each["id"] for each in unpaid} == {cash["id"], billed["id"]}
 
 
 def test_addition_and_exchange_during_the_backup_leave_no_trace(shop, tmp_path):

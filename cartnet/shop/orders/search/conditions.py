@@ -43,7 +43,7 @@ It repeats the condition of the partial index on ``refunds``, so that SQLite use
 # The next two conditions may be tested on every order, and PostgreSQL parses JSON
 # slowly. So CASE skips the breakdowns that do not even contain the method's id. REPLACE
 # tests for a substring much faster than LIKE does.
-_IS_OWED_ON_DELIVERY: Final = f"""status IS NULL AND total > 0
+IS_OWED_ON_DELIVERY: Final = f"""status IS NULL AND total > 0
 AND COALESCE(delivery, '') <> 'returned' AND CASE
   WHEN breakdown IS NOT NULL AND REPLACE(breakdown, 'on_delivery', '') <> breakdown
     AND NOT EXISTS (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index)
@@ -122,7 +122,7 @@ def sql_conditions(
     if criteria.any_refund:
         conditions.append(HAS_REFUND_DUE)
     if criteria.owed_on_delivery:
-        conditions.append(_IS_OWED_ON_DELIVERY)
+        conditions.append(IS_OWED_ON_DELIVERY)
     if criteria.owed_on_invoice or criteria.overdue:
         overdue_at = criteria.now if criteria.overdue else None
         owed, times = due_dates.owed_sql(tables, overdue_at)
