@@ -108,6 +108,14 @@ class MessageTests(SynchronousTestCase):
         self.assertIn("received the return", message.subject)
         self.assertIn(",\n\nWe have received the items", message.text)
 
+    def test_cancelling_a_billed_order_ends_the_debt(self) -> None:
+        unbilled = msgspec.structs.replace(
+            changed("cancelled", "cancelled"), payment=None, invoice_days=14
+        )
+        billed = msgspec.structs.replace(unbilled, due_at=1_700_000_000)
+        self.assertIn("You no longer have to pay", self.text(billed) or "")
+        self.assertNotIn("have to pay", self.text(unbilled) or "")
+
     def test_no_mail_without_an_address(self) -> None:
         self.assertIsNone(self.text(msgspec.structs.replace(ORDER, contact=None)))
 

@@ -26,6 +26,7 @@ from cartnet.shop.notifications.mails.payment_requests import (
 )
 from cartnet.shop.notifications.mails.refund_mails import (
     cancellation_reason,
+    end_of_debt,
     partial_refund,
     refund_promise,
 )
@@ -127,7 +128,11 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
                 _("We have received the return of your order %(number)s")
                 if order.delivery == "returned"
                 else _("Your order %(number)s has been cancelled"),
-                [*cancellation_reason(order), *refund_promise(shop, order)],
+                [
+                    *cancellation_reason(order),
+                    *end_of_debt(order),
+                    *refund_promise(shop, order),
+                ],
                 kind=None if order.delivery == "returned" else "cancelled",
             )
         case _:

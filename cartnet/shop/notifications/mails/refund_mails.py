@@ -83,6 +83,12 @@ def cancellation_reason(order: Order) -> Iterator[str]:
         yield _("Reason: %(reason)s") % {"reason": isolate_bidi(change.note)}
 
 
+def end_of_debt(order: Order) -> Iterator[str]:
+    """Say that a cancelled order is not owed, if it was billed but never paid."""
+    if order.due_at is not None and order.payment is None:
+        yield _("You no longer have to pay for this order.")
+
+
 def refund_promise(shop: SettingsCache, order: Order) -> Iterator[str]:
     """Yield the promise to refund what is left of a cancelled order's payment."""
     amount = order.payment.amount if order.payment else 0
