@@ -191,7 +191,8 @@ def require_no_replica_files(configuration: Configuration) -> None:
             if os.path.exists(existing := configuration.data / f"{name}.db{part}"):
                 raise ToolError(
                     f"{existing} already exists and will not be overwritten: stop the"
-                    " shop and move its files away, or name another folder with --data"
+                    " shop and move its files away, which cartnet restore does with"
+                    " --replace, or name another folder with --data"
                 )
 
 

@@ -277,7 +277,7 @@ class RestoreTests(SynchronousTestCase):
         """Neither an existing shop nor an existing backup is overwritten."""
         self.back_up()
         self.restore()
-        with self.assertRaisesRegex(ToolError, "will not be overwritten"):
+        with self.assertRaisesRegex(ToolError, "will not be overwritten.* --replace"):
             self.restore()
         with self.assertRaisesRegex(ToolError, "will not be overwritten"):
             self.back_up()

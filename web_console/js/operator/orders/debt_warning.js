@@ -10,7 +10,9 @@ import { attempt } from "../widgets/requests.js";
 import { findNewestOrders } from "./order_api.js";
 import { awaitsPaymentOnDelivery, orderName } from "./order_labels.js";
 
-const ADVICE = "Collect the money first. Afterwards, only an invoice can tell you who owes it.";
+const ADVICE =
+  "Collect the money first. Otherwise you can erase the data only 90 days after it was due, " +
+  "and then only an invoice can tell you who owes it.";
 
 /** Return whether an unpaid order has been shipped or billed. */
 export function isDebt(/** @type {Api.Order} */ order) {
