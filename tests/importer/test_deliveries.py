@@ -561,6 +561,28 @@ def test_other_titles_of_quantities_are_offered(shop, title) -> None:
     assert (offered_columns(report), shop.stocks["tea"]) == ([title], 5)
 
 
+@pytest.mark.parametrize("title", ["Quantity", "Delivered", "Qty ordered"])
+def test_a_delivery_that_repeats_a_sku_is_offered(shop, title) -> None:
+    text = f"SKU,{title}\ntea,5\ntea,3\n"
+    assert offered_columns(shop.try_import(text, dry_run=True)) == [title]
+    shop.import_text(text, f"add_stock={title}")
+    assert shop.stocks["tea"] == 13
+
+
+@pytest.mark.parametrize("title", ["Quantity", "Delivered"])
+def test_a_delivery_is_offered_before_its_repeats_are_skipped(shop, title) -> None:
+    text = f"SKU,Name,Price,{title}\ntea,Tea,1,5\npot,Pot,7,1\ntea,Tea,2,3\n"
+    report = shop.try_import(text, dry_run=True, prices="whole")
+    assert offered_columns(report) == [title]
+    assert "even the first" in texts(report)
+
+
+@pytest.mark.parametrize("rows", ["pot,Pot,7.00,5\npot,Pot,7.00,3", "tea,Tea,4.00,x"])
+def test_other_errors_are_no_sign_of_a_delivery(shop, rows) -> None:
+    report = shop.try_import(f"SKU,Name,Price,Qty\n{rows}\n", dry_run=True)
+    assert (report.errors_count, offered_columns(report)) == (1, [])
+
+
 def test_delivered_units_are_offered_before_ordered_ones(shop) -> None:
     report = shop.import_text("SKU,Menge,Geliefert\ntea,12,10\n")
     assert offered_columns(report) == ["Geliefert", "Menge"]

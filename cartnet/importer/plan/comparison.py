@@ -357,6 +357,8 @@ class Comparison:
                     self._record(row, item.item, old, changed_fields(old, item))
                 continue
             if isinstance(item, InvalidItem):
+                if old is not None:
+                    self.delivery.warn_of_repeat(row)
                 if old is not None and self.replaces:
                     # List the item without changes, so that the replacement does not
                     # remove it.

@@ -13,11 +13,11 @@ A delivery note has the supplier's names and prices, so they apply only to new p
 
 A list's column such as ``Quantity``, ``Qty`` or ``Menge`` is read as the stock, with a
 warning if the file changes an existing product's name or price, or a stock that is
-tracked. Beside a column such as ``Stock`` it is ignored, and so is any column such as
-``Delivered``, ``Liefermenge``, ``Qty ordered`` or ``Pcs``. That gives a warning if the
-shop has any of the file's products. After either warning, the import page asks whether
-the column is a delivery. To add its units with the command, pass an option such as
-``--columns add_stock=Menge``.
+tracked, or if it has conflicting rows for that product. Beside a column such as
+``Stock`` it is ignored, and so is any column such as ``Delivered``, ``Liefermenge``,
+``Qty ordered`` or ``Pcs``. That gives a warning if the shop has any of the file's
+products. After either warning, the import page asks whether the column is a delivery.
+To add its units with the command, pass an option such as ``--columns add_stock=Menge``.
 """
 
 from __future__ import annotations
@@ -79,6 +79,10 @@ _READ_AS_LIST: Final = Note(
 _NOT_READ: Final = Note(
     "The file may have a column of delivered units, which was ignored. Nothing is"
     " added, and the file's names and prices apply to {items}",
+    is_warning=True,
+)
+_REPEATED: Final = Note(
+    "The file's quantities may be a delivery, which would add up the rows of {items}",
     is_warning=True,
 )
 _UPGRADING: Final = Note(
@@ -256,22 +260,29 @@ class Delivery:
 
         The import page turns this warning into a question.
         """
-
-        def offer(note: Note, title: str, detail: str = "") -> None:
-            option = "columns", f"add_stock={title}"
-            self.findings.add(note._replace(option=option), row, detail)
-
         ignored, stock = self._doubtful_titles[self._parsed.sheet_index(row)]
         if ignored:
-            offer(_NOT_READ, ignored)
+            self._offer(_NOT_READ, row, ignored)
         if not stock:
             return
         if old.track_stock and changes.keys() & {"stock", "track_stock"}:
             units = changes.get("stock", "unlimited")
-            offer(_READ_AS_STOCK, stock, f"{units} instead of {old.stock}")
+            self._offer(_READ_AS_STOCK, row, stock, f"{units} instead of {old.stock}")
         elif item.stock is not None and changes.keys() & {"name", "price"}:
             # The item is untracked, or the delivery happens to equal its stock.
-            offer(_READ_AS_LIST, stock)
+            self._offer(_READ_AS_LIST, row, stock)
+
+    def warn_of_repeat(self, row: int) -> None:
+        """Offer a delivery if an existing item's row is invalid for being repeated."""
+        if self._parsed.repeated.get(str(row)):
+            for title in filter(
+                None, self._doubtful_titles[self._parsed.sheet_index(row)]
+            ):
+                self._offer(_REPEATED, row, title)
+
+    def _offer(self, note: Note, row: int, title: str, detail: str = "") -> None:
+        option = "columns", f"add_stock={title}"
+        self.findings.add(note._replace(option=option), row, detail)
 
     def quantity_of(self, row: int) -> int | None:
         """Return the number of units that a row adds, if it has one."""

@@ -341,6 +341,8 @@ class ImportPlan:
             if self._lacks_columns():
                 notices.append(self._request_for_columns())
             text = "You can skip the rows with errors, and import the others."
+            if parsed.has_repeated_ids:
+                text += " That skips every row of a repeated SKU, even the first."
             notices.append(Notice(text, {"skip_bad_rows": "true"}))
         delivery = self._comparison.delivery if self._has_compared else None
         if delivery and not errors.count and (question := delivery.question()):

@@ -68,6 +68,7 @@ class ParsedFile:
     :ivar has_column_of_additions: whether such a row is in a sheet with the column
         ``add_stock``. In a file that is no export, even an empty column counts.
     :ivar additions: the units that each row adds to its item's stock, by position.
+    :ivar repeated: the positions of the rows whose id an invalid later row repeats.
     :ivar edits: the edits in each row that has a valid digest, by position.
     :ivar exporters: the hash of the shop that each of those digests names, if any.
     :ivar dated_terms: the amounts and dates of each sale that has a start, by position.
@@ -88,6 +89,7 @@ class ParsedFile:
         self.table = table
         self.edits = DiskMap[Edits](scratch, "edits")
         self.additions = DiskMap[int](scratch, "additions")
+        self.repeated = DiskMap[bool](scratch, "repeated_rows")
         self.exporters = DiskMap[str](scratch, "exporters")
         self.dated_terms = DiskMap[str](scratch, "dated_terms")
         # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.

@@ -452,6 +452,7 @@ class TableReader:
                 reason += ", so both rows are skipped"
             parsed.add_error(position, "item", reason)
             parsed.has_repeated_ids = True
+            parsed.repeated[str(first)] = True
             if first < parsed.position(self._index, 0):
                 parsed.add_note(_REPEATED_SHEET, first)
                 parsed.contradicted[self._index].add(parsed.sheet_index(first))

@@ -94,6 +94,20 @@ def test_the_page_asks_whether_a_quantity_is_a_delivery(browsers, shop):
     assert (shop.stock(item), values(shop, [item], "name")) == (15, ["Jar"])
 
 
+def test_the_page_asks_about_a_delivery_that_repeats_a_sku(browsers, shop):
+    item, new = shop.put_item("CUP", "Cup", stock=5), shop.unique_name("saucer")
+    rows = f"{item};Cup;1,50;5\n{new};Saucer;0,50;4\n{item};Cup;1,50;3\n"
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU;Name;Price;Anzahl\n{rows}")
+    expect(page.get_by_text("rows with the same SKU are added up")).to_be_visible()
+    expect(page.get_by_role("button", name="Skip both rows")).to_be_visible()
+
+    click(page, "Add to the stock")
+    click(page, "Import 2 items")
+    expect(page.get_by_role("link", name="View products")).to_be_visible()
+    assert (shop.stock(item), shop.stock(new)) == (13, 4)
+
+
 def test_the_page_offers_the_delivered_units_before_the_ordered_ones(browsers, shop):
     old, new = shop.put_item("LID", "Lid", stock=5), shop.unique_name("cork")
     rows = f"{old};Lid;1,50;12;10\n{new};Cork;0,50;4;3\n"

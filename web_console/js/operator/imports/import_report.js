@@ -64,13 +64,14 @@ export function deliveryTitle({ options = {} }) {
 }
 
 /** Return the question whether a column holds a delivery. Each answer names the column. */
-function deliveryQuestion(title, columns) {
+function deliveryQuestion(title, columns, hasRepeats) {
   const isStock = columns.some((each) => each.field === "stock" && each.title === title);
   return {
     request: "Choose whether this is a delivery.",
     title: `Is the column “${title}” a delivery?`,
     text:
       "A delivery is added to the stock, and its names and prices apply only to new products. " +
+      (hasRepeats ? "Its rows with the same SKU are added up. " : "") +
       `Otherwise the column ${isStock ? "replaces the stock" : "is ignored"}, and the file's ` +
       "names and prices replace yours.",
     answers: [
@@ -88,7 +89,7 @@ export function findStockQuestion({ notices, columns }) {
     if (notice) return { text: notice.text, ...question, answers: question.answers(offered) };
   }
   const title = notices.map(deliveryTitle).find(Boolean);
-  return title ? deliveryQuestion(title, columns) : null;
+  return title ? deliveryQuestion(title, columns, Boolean(offered.keep_repeats)) : null;
 }
 
 /** Create the buttons that answer a question from `findStockQuestion`. */
@@ -166,7 +167,10 @@ export function errorList({ errors, errors_count: count, notices }, preview) {
   const offering = (name) => notices.find(({ options = {} }) => options[name]);
   const [skip, rename] = [offering("skip_bad_rows"), offering("keep_repeats")];
   const request = columnRequest({ notices });
-  const skipLabel = count === 1 ? "Skip this row" : "Skip these rows";
+  const [skipOne, skipMany] = rename
+    ? ["Skip both rows", "Skip these rows, and the others with their SKUs"]
+    : ["Skip this row", "Skip these rows"];
+  const skipLabel = count === 1 ? skipOne : skipMany;
   return h(
     "div",
     { class: "notice bad", role: "alert" },
