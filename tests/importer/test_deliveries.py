@@ -545,14 +545,8 @@ def test_a_delivery_is_offered_although_the_stock_is_kept(shop) -> None:
 @pytest.mark.parametrize(
     "title",
     [
-        *(
-            "Delivery qty",
-            "Ship qty",
-            "Qty sent",
-            "Qty dispatched",
-            "Qty ordered",
-            "Pcs",
-        ),
+        *("Delivery qty", "Ship qty", "Qty sent", "Qty dispatched", "Qty ordered"),
+        *("Pcs", "Pcs delivered", "Stk geliefert"),
         *("Liefer-Menge", "Gel. Menge", "Bestellmenge", "Menge Stk", "Q.tà", "Кол-во"),
     ],
 )
@@ -581,6 +575,20 @@ def test_a_delivery_is_offered_before_its_repeats_are_skipped(shop, title) -> No
 def test_other_errors_are_no_sign_of_a_delivery(shop, rows) -> None:
     report = shop.try_import(f"SKU,Name,Price,Qty\n{rows}\n", dry_run=True)
     assert (report.errors_count, offered_columns(report)) == (1, [])
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("Qty sent", "Qty ordered"),
+        ("Gel. Menge", "Bestellmenge"),
+        ("Menge", "Bestellmenge"),
+        ("Pcs delivered", "Units"),
+    ],
+)
+def test_each_column_is_offered_and_the_likelier_first(shop, first, second) -> None:
+    report = shop.import_text(f"SKU,Name,{second},{first}\ntea,Tea,12,10\n")
+    assert offered_columns(report) == [first, second]
 
 
 def test_delivered_units_are_offered_before_ordered_ones(shop) -> None:

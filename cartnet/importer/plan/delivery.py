@@ -34,6 +34,7 @@ from cartnet.importer.fields.columns.column_names import (
     is_delivery_title,
     is_quantity_title,
     may_name_delivery,
+    rank_as_delivery,
 )
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
@@ -157,31 +158,33 @@ class _Line(NamedTuple):
         return min(max(self.outcome.stock + self.units, 0), STOCK_MAX)
 
 
-class _DoubtfulTitles(NamedTuple):
-    """The titles of a sheet's columns that may hold a delivery, or else empty texts.
+class _DoubtfulColumn(NamedTuple):
+    """A column that may hold a delivery.
 
-    :ivar ignored: a title such as "Delivered", whose column is not read.
-    :ivar stock: a title such as "Quantity", whose column is read as the stock.
+    :ivar is_stock: whether it is read as the stock. Otherwise it is ignored.
     """
 
-    ignored: str = ""
-    stock: str = ""
+    title: str
+    is_stock: bool = False
 
 
-def _find_doubtful_titles(table: Table) -> _DoubtfulTitles:
+def _find_doubtful_columns(table: Table) -> list[_DoubtfulColumn]:
+    """Return a sheet's columns that may hold a delivery, with the likeliest first."""
     header, options = table.header, table.options
     if header.source or "add_stock" in (*header.positions, *options.columns):
-        return _DoubtfulTitles()
+        return []
     stock = header.title_of("stock")
     is_chosen = "stock" in options.columns or options.signed_stock == "set"
-    ignored = [*filter(is_delivery_title, header.left_out)]
-    # A row with the prices of several variants cannot add to their stock.
-    if not header.variants:
-        ignored += filter(may_name_delivery, header.left_out)
-    return _DoubtfulTitles(
-        ignored[0] if ignored else "",
-        stock if is_quantity_title(stock) and not is_chosen else "",
-    )
+    columns = [
+        _DoubtfulColumn(title)
+        for title in header.left_out
+        # A row with the prices of several variants cannot add to their stock.
+        if is_delivery_title(title)
+        or (may_name_delivery(title) and not header.variants)
+    ]
+    if is_quantity_title(stock) and not is_chosen:
+        columns.insert(0, _DoubtfulColumn(stock, is_stock=True))
+    return sorted(columns, key=lambda each: rank_as_delivery(each.title))
 
 
 class Additions(NamedTuple):
@@ -207,7 +210,7 @@ class Delivery:
         self.findings = Findings(parsed)
         self._parsed = parsed
         self._is_upgraded = is_upgraded
-        self._doubtful_titles = list(map(_find_doubtful_titles, parsed.tables))
+        self._doubtful_columns = list(map(_find_doubtful_columns, parsed.tables))
         self._lines: dict[str, _Line] = {}
         self._zeros: list[_Line] = []
         self._encoded_bytes = 0
@@ -260,24 +263,21 @@ class Delivery:
 
         The import page turns this warning into a question.
         """
-        ignored, stock = self._doubtful_titles[self._parsed.sheet_index(row)]
-        if ignored:
-            self._offer(_NOT_READ, row, ignored)
-        if not stock:
-            return
-        if old.track_stock and changes.keys() & {"stock", "track_stock"}:
-            units = changes.get("stock", "unlimited")
-            self._offer(_READ_AS_STOCK, row, stock, f"{units} instead of {old.stock}")
-        elif item.stock is not None and changes.keys() & {"name", "price"}:
-            # The item is untracked, or the delivery happens to equal its stock.
-            self._offer(_READ_AS_LIST, row, stock)
+        for title, is_stock in self._doubtful_columns[self._parsed.sheet_index(row)]:
+            if not is_stock:
+                self._offer(_NOT_READ, row, title)
+            elif old.track_stock and changes.keys() & {"stock", "track_stock"}:
+                units = changes.get("stock", "unlimited")
+                detail = f"{units} instead of {old.stock}"
+                self._offer(_READ_AS_STOCK, row, title, detail)
+            elif item.stock is not None and changes.keys() & {"name", "price"}:
+                # The item is untracked, or the delivery happens to equal its stock.
+                self._offer(_READ_AS_LIST, row, title)
 
     def warn_of_repeat(self, row: int) -> None:
         """Offer a delivery if an existing item's row is invalid for being repeated."""
         if self._parsed.repeated.get(str(row)):
-            for title in filter(
-                None, self._doubtful_titles[self._parsed.sheet_index(row)]
-            ):
+            for title, _ in self._doubtful_columns[self._parsed.sheet_index(row)]:
                 self._offer(_REPEATED, row, title)
 
     def _offer(self, note: Note, row: int, title: str, detail: str = "") -> None:

@@ -360,9 +360,10 @@ _QUANTITY_TITLES: Final = (
 _QUANTITY_WORD: Final = re.compile(
     rf"\b({_QUANTITY_TITLES}|bestellmenge|anz|stk|pcs|pieces|units|q ta|кол во)\b"
 )
-_ORDER_WORD: Final = re.compile(
-    r"\b(delivery|ship|sent|dispatched|order(ed)?|liefer|gel|bestell(te?)?)\b"
+_SENT_WORD: Final = re.compile(
+    rf"{_DELIVERED.pattern}|\b(delivery|ship|sent|dispatched|liefer|gel)\b"
 )
+_ORDERED_WORD: Final = re.compile(r"\b(order(ed)?|bestell(te?|menge)?)\b")
 
 _NAME_OF: Final = re.compile(r"(наименование|наименування) \w+( (и |та )?услуг)?")
 """Matches a normalised title for a column of names, such as "Наименование работ"."""
@@ -452,8 +453,16 @@ def may_name_delivery(title: str) -> bool:
     "Qty ordered" and "Pcs" are such titles, but "Pack quantity" is not.
     """
     rest, count = _QUANTITY_WORD.subn("", _normalise_without_brackets(title))
-    is_bare = not _ORDER_WORD.sub("", rest).strip()
+    is_bare = not _ORDERED_WORD.sub("", _SENT_WORD.sub("", rest)).strip()
     return is_quantity_title(title) or (count > 0 and is_bare)
+
+
+def rank_as_delivery(title: str) -> int:
+    """Rank a title of quantities: 0 for sent units, 2 for ordered ones, or else 1."""
+    name = normalise_title(title)
+    if _SENT_WORD.search(name):
+        return 0
+    return 2 if _ORDERED_WORD.search(name) else 1
 
 
 def is_newer_id_title(title: str) -> bool:

@@ -24,7 +24,9 @@ from cartnet.importer.fields.columns.column_names import (
     LIST_ROLES,
     Field,
     extra_field,
+    is_delivery_title,
     is_newer_id_title,
+    may_name_delivery,
     normalise_title,
     role_of,
     spellings,
@@ -119,8 +121,17 @@ class Header:
 
     @property
     def is_usable(self) -> bool:
-        """True if the header has an id or a name, and at least one more field."""
+        """True if the header has an id or a name, and at least one more field.
+
+        Beside a SKU, a column that may hold a delivery is enough. The import then asks
+        whether to add it to the stock.
+        """
         roles = self.positions.keys()
+        if roles in ({"sku"}, {"id"}):
+            return any(
+                is_delivery_title(each) or may_name_delivery(each)
+                for each in self.left_out
+            )
         return len(roles) > 1 and not roles.isdisjoint(
             (*IDENTIFYING_ROLES, "chosen id")
         )
