@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import time
+from datetime import UTC, datetime
 
 from playwright.sync_api import expect
 
@@ -37,6 +38,12 @@ def test_future_sale_is_shown_and_can_be_cancelled(browsers, shop):
     save_item(page)
     expect(page.get_by_label("Cancel this sale")).to_be_hidden()
     assert "scheduled_sale" not in stored(shop, "TENT")
+
+
+def test_times_are_in_the_time_zone_of_the_shop(browsers, shop):
+    noon_in_new_york = int(datetime(2100, 1, 5, 17, tzinfo=UTC).timestamp())
+    page = open_tent(browsers, shop, ends_at=noon_in_new_york)
+    expect(page.get_by_text(re.compile(r"2100, 12:00\sPM EST"))).to_be_visible()
 
 
 def test_sale_price_can_become_the_price(browsers, shop):

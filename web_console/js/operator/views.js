@@ -158,7 +158,7 @@ export class Views {
       "approve-app": () => new AppApproval(),
       arrange: () => new Arrange(),
       google: () => new GoogleFeed(),
-      import: () => new ImportPage(),
+      import: () => new ImportPage(shop),
       "new-order": () => new NewOrder(shop, this.account),
       redirects: () => new Redirects(),
       "restore-review": () => new RestoreReview(shop, this.account),

@@ -89,7 +89,8 @@ export class ImportPage {
   #changesNothing = false;
   #idempotency = new IdempotencyKeys();
 
-  constructor() {
+  constructor(shop) {
+    this.shop = shop;
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
     this.fileInfo = h("div", {});
     this.zone = new DropZone({
@@ -257,7 +258,7 @@ export class ImportPage {
     if (report && layout.hasChoices) this.#memory.save(layout, this.#file.name);
     setChildren(
       this.remembered,
-      memoryNotice(this.#memory, layout, () => this.#forget()),
+      memoryNotice(this.#memory, layout, this.shop, () => this.#forget()),
     );
     if (report) this.#show(report);
     else this.#showRefusal(error, preview);

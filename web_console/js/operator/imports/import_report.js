@@ -2,7 +2,7 @@
 
 import { UNTRACKED_STOCK } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
-import { decimals, formatDateTime, formatInteger, formatMoney, plural } from "../../lib/format.js";
+import { decimals, formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { parseAmount } from "../../lib/input.js";
 import { variantName } from "../items/item_values.js";
 import { encodingLabel } from "../widgets/encodings.js";
@@ -466,14 +466,14 @@ export function optionField(id, label, checked, onchange, hint = null) {
 }
 
 /** Create the notice that says that the choices were remembered, or will be. */
-export function memoryNotice({ recalled, newSheets, isSaved }, layout, onForget) {
+export function memoryNotice({ recalled, newSheets, isSaved }, layout, shop, onForget) {
   if (!isSaved) return null;
   const hasUnit = UNIT_OPTIONS.some((name) => layout.answers[name] || recalled?.answers?.[name]);
   const sentences = recalled
     ? [
         "This file looks like ",
         h("strong", {}, h("bdi", {}, recalled.fileName)),
-        `, so your choices of ${formatDateTime(recalled.savedAt)} were used again.`,
+        `, so your choices of ${shop.formatDateTime(recalled.savedAt)} were used again.`,
         layout.keepsStock && " The stock in the file is ignored.",
         newSheets.length > 0 && ` Check these new or changed sheets: ${newSheets.join(", ")}.`,
       ]

@@ -1,23 +1,24 @@
 // @ts-check
 // An item's own sale in the product form: its description, and the box that cancels it.
 
-import { formatDeadline, formatMoney } from "../../lib/format.js";
+import { formatMoney } from "../../lib/format.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 
 /**
  * Say when an item's own sale begins and ends, and whether saving will cancel it.
  * @param {Partial<Api.ShownItem>} item
  * @param {boolean} isCancelled
+ * @param {import("../widgets/shop.js").Shop} shop
  */
-export function describeOwnSale({ scheduled_sale: sale }, isCancelled) {
+export function describeOwnSale({ scheduled_sale: sale }, isCancelled, shop) {
   if (!sale) return "";
   const price = formatMoney(sale.price ?? 0);
   if (isCancelled) return `Saving will cancel the sale price of ${price}.`;
   return [
     sale.starts_at
-      ? `A sale price of ${price} begins on ${formatDeadline(sale.starts_at)}.`
+      ? `A sale price of ${price} begins on ${shop.formatDeadline(sale.starts_at)}.`
       : `The sale price is ${price}.`,
-    sale.ends_at && `It ends on ${formatDeadline(sale.ends_at)}.`,
+    sale.ends_at && `It ends on ${shop.formatDeadline(sale.ends_at)}.`,
     "Changing the price cancels it.",
   ]
     .filter(Boolean)

@@ -23,6 +23,7 @@ export class ProductForm {
   #copies = null; // The items that a duplicate began with. They give the shared fields their values.
 
   constructor(shop, account) {
+    this.shop = shop;
     this.shared = new SharedFields(shop);
     this.options = new OptionNames(this, shop);
     this.gallery = h("div", { class: "picture-list" });

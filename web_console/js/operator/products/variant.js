@@ -41,7 +41,7 @@ export class Variant {
 
   /**
    * @param item the stored item, a copy with an empty `id`, or a new one's fields without any
-   * @param product an object with the form's `shared` fields, `options` and `variants`
+   * @param product an object with the form's `shop`, `shared` fields, `options` and `variants`
    */
   constructor(item, product) {
     Object.assign(this, { item, product, isNew: !item.id });
@@ -186,7 +186,8 @@ export class Variant {
     setText(this.stock.label, this.preorderDate.text ? preorderLabel : "In stock");
     const isRepriced =
       this.price.touched && parseAmount(this.price.text, decimals) !== values.price;
-    const ownSale = describeOwnSale(this.item, isRepriced || this.cancelSale.value);
+    const isCancelled = isRepriced || this.cancelSale.value;
+    const ownSale = describeOwnSale(this.item, isCancelled, this.product.shop);
     setText(this.price.hint, describeReduction(this.item, ownSale));
     const [typed, sold] = [parseInteger(this.stock.text), this.#stockAtEdit - values.stock];
     const hints = [
