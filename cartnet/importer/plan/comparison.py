@@ -659,4 +659,8 @@ def _outcome(
         new.category or None,
         " / ".join(new.options.values()) if new.options else new.option or None,
         old.name if old and old.name != new.name else None,
+        sale_price=format_amount(sale.price, decimals) if sale else None,
+        sale_starts_at=sale.starts_at if sale else None,
+        sale_ends_at=sale.ends_at if sale else None,
+        available_from=changes.get("available_from") or None,
     )

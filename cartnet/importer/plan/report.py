@@ -54,6 +54,12 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar compare_at_price: the regular price, if the item is on sale.
     :ivar option: the values of a variant's options, such as ``Blue / M``.
     :ivar name_before: the item's present name, if the import changes it.
+    :ivar sale_price: the price in a sale with dates that the import gives the item.
+    :ivar sale_starts_at: the start of that sale in Unix seconds, unless it began on an
+        earlier day.
+    :ivar sale_ends_at: the first second after that sale, if it has an end.
+    :ivar available_from: the time from which customers can order the item, if the
+        import sets one.
     """
 
     id: str
@@ -68,6 +74,10 @@ class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
     category: str | None = None
     option: str | None = None
     name_before: str | None = None
+    sale_price: str | None = None
+    sale_starts_at: int | None = None
+    sale_ends_at: int | None = None
+    available_from: int | None = None
 
 
 class Report(msgspec.Struct, frozen=True):

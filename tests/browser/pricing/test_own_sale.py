@@ -68,3 +68,24 @@ def test_variant_keeps_its_sale_until_somebody_cancels_it(browsers, shop):
     expect(note).to_be_visible()
     shop.operator.call("change_item", {"item": item, "scheduled_sale": {}})
     expect(note).to_have_count(0)
+
+
+def test_import_page_shows_times_in_the_time_zone_of_the_shop(browsers, shop):
+    shop.put_item("TENT", "Tent", price=20000, stock=5)
+    sale = "99.00 from 2100-01-05T18:22 until 2100-01-06T18:24"
+    text = f"SKU,scheduled_sale,available_from\nTENT,{sale},2100-01-04 18:00\n"
+    file = {"name": "sale.csv", "mimeType": "text/csv", "buffer": text.encode()}
+    page = open_page(browsers, shop, "import", width=390)
+    page.clock.set_fixed_time(datetime(2100, 1, 1, 17, tzinfo=UTC))
+    page.locator("#view input[type=file]").first.set_input_files(file)
+    table = page.get_by_role("table", name="Products in the file")
+    expect(table).to_contain_text("99.00 from Jan 5, 2100, 06:22 PM EST until Jan 6")
+    expect(table).to_contain_text("Available from Jan 4, 2100, 06:00 PM EST")
+    assert violations(page) == []
+
+    page.get_by_role("combobox", name="available_from").select_option(
+        label="Not imported"
+    )
+    expect(page.get_by_label("Remembered choices")).to_be_visible()
+    page.locator("#view input[type=file]").first.set_input_files(file)
+    expect(page.get_by_text("your choices of Jan 1, 12:00 PM")).to_be_visible()

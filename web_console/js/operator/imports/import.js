@@ -364,7 +364,7 @@ export class ImportPage {
               ? this.importButton
               : h("p", {}, noChanges),
         ),
-        h("div", {}, !question && itemsTable(report), skippedList(report)),
+        h("div", {}, !question && itemsTable(report, this.shop), skippedList(report)),
       ),
     );
     // A button that applies an option disappears, so its place in the page takes the focus.

@@ -325,7 +325,7 @@ export function withSheetWarning(report, sheets) {
 }
 
 /** Create the preview table of the first items. */
-export function itemsTable({ items, added, changed }) {
+export function itemsTable({ items, added, changed }, shop) {
   if (!items.length) return null;
   const more = added + changed - items.length;
   return h(
@@ -361,6 +361,7 @@ export function itemsTable({ items, added, changed }) {
               h("div", { class: "item-id mono" }, id),
               item.category &&
                 h("div", { class: "muted small" }, "Category: ", h("bdi", {}, item.category)),
+              scheduleLines(item, shop).map((line) => h("div", { class: "muted small" }, line)),
             ),
             h("td", { class: "num" }, priceChange(item)),
             h("td", { class: "num" }, stockChange(stockBefore, stock)),
@@ -384,6 +385,17 @@ function nameChange(item) {
     before && h("span", { class: "muted" }, h("bdi", {}, before), " → "),
     h("bdi", {}, variantName(item)),
   ];
+}
+
+/** Describe the sale and the time of a drop that the file gives an item. */
+function scheduleLines(item, shop) {
+  const { sale_price: price, sale_starts_at: start, sale_ends_at: end } = item;
+  const when = (words, time) => (time ? `${words} ${shop.formatDeadline(time)}` : "");
+  const sale = price && `Sale price ${formatMoney(parseAmount(price, decimals))}`;
+  return [
+    sale && `${sale}${when(" from", start)}${when(" until", end)}`,
+    when("Available from", item.available_from),
+  ].filter(Boolean);
 }
 
 /** Describe an item's price, and any change to it. */
