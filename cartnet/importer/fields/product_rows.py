@@ -227,7 +227,7 @@ def _parse_row(header: Header, number: int, cells: Row) -> ProductRow:
             f" {quoted(next(filter(None, cells[len(columns) :])))} has no column: put"
             " quotation marks around any cell that contains the separator"
         )
-    elif _has_one_cell(row, header):
+    elif _has_one_cell(row, header) and not header.is_bare_delivery:
         row.skip_reason = "only one cell is filled in"
     elif not kind and _is_total(texts):
         row.skip_reason = "it is a total"

@@ -108,6 +108,14 @@ def test_the_page_asks_about_a_delivery_that_repeats_a_sku(browsers, shop):
     assert (shop.stock(item), shop.stock(new)) == (13, 4)
 
 
+def test_the_page_asks_about_a_note_with_only_skus_and_units(browsers, shop):
+    item = shop.put_item("SPOON", "Spoon", stock=5)
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU,Delivered\n{item},5\n{item},3\n")
+    click(page, "Add to the stock")
+    expect(page.get_by_text("5 → 13")).to_be_visible()
+
+
 def test_the_page_offers_the_delivered_units_before_the_ordered_ones(browsers, shop):
     old, new = shop.put_item("LID", "Lid", stock=5), shop.unique_name("cork")
     rows = f"{old};Lid;1,50;12;10\n{new};Cork;0,50;4;3\n"

@@ -121,19 +121,19 @@ class Header:
 
     @property
     def is_usable(self) -> bool:
-        """True if the header has an id or a name, and at least one more field.
-
-        Beside a SKU, a column that may hold a delivery is enough. The import then asks
-        whether to add it to the stock.
-        """
+        """True if the header has an id or a name, and at least one more field."""
         roles = self.positions.keys()
-        if roles in ({"sku"}, {"id"}):
-            return any(
-                is_delivery_title(each) or may_name_delivery(each)
-                for each in self.left_out
-            )
-        return len(roles) > 1 and not roles.isdisjoint(
-            (*IDENTIFYING_ROLES, "chosen id")
+        is_identified = not roles.isdisjoint((*IDENTIFYING_ROLES, "chosen id"))
+        return (len(roles) > 1 and is_identified) or self.is_bare_delivery
+
+    @cached_property
+    def is_bare_delivery(self) -> bool:
+        """True if only the SKUs are read, but an ignored column may hold a delivery.
+
+        Such a file is not refused, so that the import can ask about that column.
+        """
+        return self.positions.keys() in ({"sku"}, {"id"}) and any(
+            is_delivery_title(each) or may_name_delivery(each) for each in self.left_out
         )
 
     @property
