@@ -282,3 +282,80 @@ def test_a_single_choice_covers_the_quantity_until_units_are_typed(browsers, sho
     quantity.fill("5")
     page.get_by_label("Grind").select_option("Filter")
     expect(units).to_have_value("2")
+
+
+def create_order(shop, item, **line):
+    lines = [{"item": item, "quantity": 1, **line}]
+    draft = {"lines": lines, "address": BERLIN, "payment_method": "bank_transfer"}
+    return shop.operator.call("create_order", draft)
+
+
+def test_new_order_omits_a_required_choice_only_on_purpose(browsers, shop):
+    shop.put_item("HUILA", "Huila", stock=20, text_field=GRIND)
+    page = open_page(browsers, shop, "new-order")
+    page.get_by_role("combobox", name="Add a product").fill("HUILA")
+    page.get_by_role("option", name="Huila").click()
+    page.get_by_label("Quantity", exact=True).fill("2")
+    page.get_by_label("Handed over now").check()
+    grind, omit = page.get_by_label("Grind"), page.get_by_label("Continue without")
+
+    click(page, "Create order ·")
+    expect(grind).to_have_accessible_description(re.compile("Make a choice for each"))
+    expect(grind).to_be_focused()
+    check_accessibility(page)
+    grind.select_option("Whole")
+    expect(omit).to_be_hidden()
+
+    page.get_by_label("Units", exact=True).fill("1")
+    click(page, "Create order ·")
+    expect(omit).to_be_focused()
+    omit.check()
+    click(page, "Create order ·")
+
+    page.get_by_role("link", name=re.compile(r"^Order \d")).click()
+    expect(card(page, "2 items")).to_contain_text("1 \xd7 No choice")
+
+
+def test_swap_omits_a_required_text_only_on_purpose(browsers, shop):
+    name = {"label": "Name"}
+    add_bags(shop, "Tin", S=name, M=name | {"required": True})
+    page = open_order(browsers, shop, create_order(shop, "Tin-S"))
+    expect(page.get_by_role("button", name="Correct text")).to_be_visible()
+    click(page, "Edit order")
+    click(page, re.compile("^Swap an item"))
+    modal = dialog(page, "Swap items")
+    modal.get_by_role("radio", name="Tin (M)").check()
+
+    click(modal, "Swap")
+    expect(modal).to_contain_text("Enter a text for each unit")
+    modal.get_by_label("Continue without a text").check()
+    confirm(modal, "Swap")
+
+    expect(card(page, "1 item")).to_contain_text("Personal text missing")
+    click(page, "Correct text")
+    modal = dialog(page, "Correct the text")
+    modal.get_by_label("Name").fill("Zoe")
+    confirm(modal, "Save")
+    expect(card(page, "1 item")).to_contain_text("Zoe")
+    expect(card(page, "1 item")).not_to_contain_text("missing")
+
+
+@pytest.mark.parametrize("is_required", [True, False])
+def test_an_omitted_choice_is_shown_and_can_be_added(browsers, shop, is_required):
+    field = GRIND | {"required": is_required}
+    item = shop.put_item(f"NARINO-{is_required}", "Narino", text_field=field)
+    order = create_order(shop, item, quantity=2)
+    page = open_order(browsers, shop, order)
+    badge = page.get_by_text("Choice missing")
+
+    for place in card(page, "2 items"), page.locator(".slip"):
+        expect(place).to_contain_text(re.compile("Grind.*2 . No choice"))
+    expect(badge).to_have_count(int(is_required))
+    click(page, "Change choice")
+    modal = dialog(page, "Change the choice")
+    modal.get_by_label("Grind").select_option("Filter")
+    confirm(modal, "Save")
+
+    expect(badge).to_have_count(0)
+    [line] = fetch_order(shop, order)["lines"]
+    assert line["texts"] == [{"text": "Filter", "quantity": 2}]

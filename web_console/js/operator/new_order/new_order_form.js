@@ -249,9 +249,9 @@ export class OrderForm {
   async #prepare() {
     const { quote, lines } = this;
     await lines.scans;
-    const texts = [...lines.rows.values()].flatMap((row) => row.texts.fields);
+    const texts = [...lines.rows.values()].flatMap((row) => row.texts.findInvalidField() ?? []);
     const [invalid] = lines.rows.size
-      ? [...texts, ...this.#fields].filter((each) => each.read() === null)
+      ? [...texts, ...this.#fields.filter((each) => each.read() === null)]
       : [lines.search];
     if (invalid === lines.search) invalid.showError("Add at least one product.");
     invalid?.input.focus();

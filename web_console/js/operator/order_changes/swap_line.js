@@ -81,7 +81,7 @@ export class SwapLine {
   /** Show the errors of the fields, and return the first invalid one. */
   findInvalidField() {
     if (!this.to) return undefined;
-    const [invalidText] = (this.#texts?.fields ?? []).filter((field) => field.read() === null);
+    const invalidText = this.#texts?.findInvalidField();
     const invalid = this.quantity.findInvalidField() ?? invalidText;
     if (invalid) this.element.open = true;
     return invalid;

@@ -5,9 +5,9 @@ import { h, icon } from "../../lib/dom.js";
 import { formatIsoDate, formatMoney, formatPercent, plural } from "../../lib/format.js";
 import { totalParts } from "../../lib/invoice.js";
 import { thumbnail } from "../items/thumbnails.js";
-import { createTextLabels, textList } from "../personal_text/line_texts.js";
+import { countPlainUnits, createTextLabels, textList } from "../personal_text/line_texts.js";
 import { card } from "./order_card.js";
-import { textSteps } from "./order_corrections.js";
+import { canChangeTexts, textSteps } from "./order_corrections.js";
 import { describeWaiting } from "./order_payment_notices.js";
 import { Refundable } from "./refund_amounts.js";
 
@@ -16,9 +16,16 @@ import { Refundable } from "./refund_amounts.js";
  * @param {Api.Order} order
  * @param {import("./order_card.js").Page} page
  * @param {Map<string, HTMLElement>} thumbnails the pictures by item, which outlive each redraw
+ * @param {Map<string, Api.Item["text_field"]>} textFields the items' fields, as far as they are known
  * @param {(order: Api.Order) => import("./steps/order_steps.js").Step[]} editSteps returns the steps that change the items
  */
-export function linesCard(order, { shop, account, stepButtons }, thumbnails, editSteps) {
+export function linesCard(
+  order,
+  { shop, account, stepButtons },
+  thumbnails,
+  textFields,
+  editSteps,
+) {
   const total = order.total ?? 0;
   const { lines, amount: kept } = new Refundable(order);
   const sum = (/** @type {string} */ label, /** @type {number} */ amount, classes = "") =>
@@ -30,7 +37,7 @@ export function linesCard(order, { shop, account, stepButtons }, thumbnails, edi
     );
   const { isPacker } = account;
   const titles = isPacker ? ["Quantity", "Product"] : ["Quantity", "Product", "Amount"];
-  const textButtons = !isPacker && stepButtons(textSteps(order));
+  const textButtons = !isPacker && stepButtons(textSteps(order, textFields));
   for (const { item } of lines)
     if (!thumbnails.has(item)) thumbnails.set(item, thumbnail(item, account));
   const textLabels = createTextLabels(lines, account);
@@ -84,6 +91,9 @@ export function linesCard(order, { shop, account, stepButtons }, thumbnails, edi
                     order.status === "placed" &&
                     h("span", { class: "badge" }, `${quantity - left} refunded`),
                   preorderBadge(lines[index]),
+                  left > 0 &&
+                    canChangeTexts(order) &&
+                    missingTextBadge(lines[index], textFields.get(item)),
                   textLabels.get(item),
                   textList(lines[index], left > 0 && left < quantity),
                 ),
@@ -117,6 +127,16 @@ function preorderBadge({ waiting, preorder_date: date }) {
   if (!waiting) return null;
   const badge = h("span", { class: "badge" }, `Pre-order for ${formatIsoDate(date)}`);
   return h("p", { class: "order-awaited" }, badge);
+}
+
+/**
+ * Create the badge for a line that lacks a text or a choice which its item requires today.
+ * @param {Api.Order["lines"][number]} line @param {Api.Item["text_field"]} field
+ */
+function missingTextBadge(line, field) {
+  if (!field?.required || countPlainUnits(line) === 0) return null;
+  const text = `${field.choices ? "Choice" : "Personal text"} missing`;
+  return h("p", { class: "order-awaited" }, h("span", { class: "badge warn" }, text));
 }
 
 /**

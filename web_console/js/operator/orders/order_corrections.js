@@ -55,14 +55,24 @@ export function sourceSteps(order) {
   return [step("source", "Remove source …", (done) => removeSource(order, done))];
 }
 
-/** Return the steps for the card with the order's items. */
-export function textSteps(order) {
-  const { status, delivery = "open", lines, changes = [] } = order;
-  const isOpen = status !== "cancelled" && ["open", "packed"].includes(delivery);
+/** Return whether an order's texts and choices can still be changed. */
+export function canChangeTexts(/** @type {Api.Order} */ { status, delivery = "open" }) {
+  return status !== "cancelled" && ["open", "packed"].includes(delivery);
+}
+
+/** Return the steps for the card with the order's items. `textFields` has their fields by id. */
+export function textSteps(order, textFields) {
+  const lines = order.lines.map((line) => ({ ...line, text_field: textFields.get(line.item) }));
   const isPersonal =
-    lines.some(({ texts }) => texts) || changes.some(({ what }) => what === "text_corrected");
-  const run = (done, { account }) => correctTexts(order, account, done);
-  return isOpen && isPersonal ? [step("texts", `${textWording(order).button} …`, run)] : [];
+    lines.some(takesTexts) || order.changes?.some(({ what }) => what === "text_corrected");
+  if (!isPersonal || !canChangeTexts(order)) return [];
+  const { button, title } = textWording({ lines });
+  const run = (done, { account }) => correctTexts(order, title, account, done);
+  return [step("texts", `${button} …`, run)];
+}
+
+function takesTexts(line) {
+  return line.texts || line.choice_label || line.text_field;
 }
 
 /** Return the steps for the card "Shipping". */
@@ -151,29 +161,29 @@ function removeSource(order, done) {
   });
 }
 
-async function correctTexts(order, account, done) {
+async function correctTexts(order, title, account, done) {
   const ids = order.lines.map(({ item }) => item);
   const items = await getItems(ids, account.hasPermission("catalogue"));
   const editors = order.lines
     .map((line) => ({ ...line, text_field: items.get(line.item)?.text_field }))
-    .filter((line) => line.texts || line.text_field)
+    .filter(takesTexts)
     .map((line) => {
       const list = new LineTexts(line, { value: line.quantity });
       list.showValue(line.texts ?? [{ quantity: 1 }]);
+      if (!line.texts) list.followQuantity();
       return { line, list, initial: JSON.stringify(list.texts) };
     });
   // The dialog treats all editors as one field, and focuses its `input` if `read` returns null.
   const read = () => {
-    const invalid = editors.flatMap(({ list }) => list.fields).filter((f) => f.read() === null);
+    const changed = editors.filter(({ list, initial }) => JSON.stringify(list.texts) !== initial);
+    const invalid = changed.flatMap(({ list }) => list.findInvalidField() ?? []);
     field.input = invalid[0]?.input;
     if (field.input) return null;
-    return editors
-      .filter(({ list, initial }) => JSON.stringify(list.texts) !== initial)
-      .map(({ line, list }) => ({ item: line.item, texts: list.texts }));
+    return changed.map(({ line, list }) => ({ item: line.item, texts: list.texts }));
   };
   const field = { name: "lines", input: editors[0]?.list.fields[0].input, read };
   openFormDialog({
-    title: `${textWording(order).title} of order ${orderName(order)}`,
+    title: `${title} of order ${orderName(order)}`,
     notice:
       order.delivery === "packed" &&
       h("p", { class: "notice warn" }, "This order is packed, so check the items in its parcel."),

@@ -3,6 +3,8 @@
 import { newIdempotencyKey } from "../../lib/api.js";
 import { h, icon, KeyedList, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
+import { getItems } from "../items/item_api.js";
+import { countPlainUnits } from "../personal_text/line_texts.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
@@ -16,6 +18,7 @@ import { linesCard } from "./lines_card.js";
 import { getOrder } from "./order_api.js";
 import { card, LINK_STYLE } from "./order_card.js";
 import { copiesNotice, exchangeProblems, problemNotice } from "./order_copies.js";
+import { canChangeTexts } from "./order_corrections.js";
 import { documentList } from "./order_documents.js";
 import { historyList } from "./order_history.js";
 import {
@@ -43,6 +46,7 @@ export class OrderDetail {
   #shownSignature = "";
   #earlierWithdrawals = new Map(); // The panels of the purchase's earlier orders, by id.
   #thumbnails = new Map(); // By item.
+  #textFields = new Map(); // By item. It is undefined if the item has none, or is being fetched.
   #usernames = new Map(); // By the order's `user`, which may be an account's alias.
   #timer = 0;
   #submission = new Submission();
@@ -169,13 +173,36 @@ export class OrderDetail {
     if (this.order && this.appTitles?.length) this.#show(this.order);
   }
 
+  /** Look up the items of units without a text, because the order does not say if they take one. */
+  async #loadTextFields(order) {
+    const ids = order.lines
+      .filter((line) => countPlainUnits(line) > 0 && !this.#textFields.has(line.item))
+      .map(({ item }) => item);
+    if (ids.length === 0 || !canChangeTexts(order)) return;
+    for (const id of ids) this.#textFields.set(id, undefined);
+    const items = await attempt(() => getItems(ids, this.account.hasPermission("catalogue")));
+    for (const id of ids) {
+      if (items) this.#textFields.set(id, items.get(id)?.text_field);
+      else this.#textFields.delete(id); // The next refresh tries again.
+    }
+    if (items && this.order) this.#show(this.order);
+  }
+
   #ownerOf({ user }) {
     return this.#usernames.get(user) ?? user;
   }
 
   #show(order) {
     const owner = this.#ownerOf(order);
-    const signature = JSON.stringify([order, this.original?.id, owner, this.appTitles ?? []]);
+    this.#loadTextFields(order);
+    const fields = [...this.#textFields.values()].filter(Boolean);
+    const signature = JSON.stringify([
+      order,
+      this.original?.id,
+      owner,
+      this.appTitles ?? [],
+      fields,
+    ]);
     if (signature === this.#shownSignature || !this.element.isConnected) return;
     this.#shownSignature = signature;
     if (!this.order) resumeExchange(requestName(order, this.account));
@@ -224,7 +251,10 @@ export class OrderDetail {
     const { shop, account, original, appTitles } = this;
     const stepButtons = (steps, className) => this.#stepButtons(steps, className);
     const page = { shop, account, stepButtons };
-    setChildren(this.lines, linesCard(order, page, this.#thumbnails, this.editSteps));
+    setChildren(
+      this.lines,
+      linesCard(order, page, this.#thumbnails, this.#textFields, this.editSteps),
+    );
     const customer = customerCard(order, page, owner, () => this.#load());
     if (account.isPacker) {
       setChildren(this.side, customer, shippingCard(order, page));

@@ -337,11 +337,15 @@ export function changeLabels(order) {
   };
 }
 
-/** Return the wording for correcting an order's personal texts, its choices, or both. */
-export function textWording(/** @type {Pick<Api.Order, "lines">} */ { lines }) {
-  if (!lines.some((line) => line.choice_label))
+/**
+ * Return the wording for correcting an order's personal texts, its choices, or both.
+ * @param {{ lines: (Api.Order["lines"][number] & Pick<Api.Item, "text_field">)[] }} order
+ */
+export function textWording({ lines }) {
+  const choices = lines.filter((line) => line.choice_label || line.text_field?.choices);
+  if (choices.length === 0)
     return { button: "Correct text", title: "Correct the text", change: "Personal text corrected" };
-  if (!lines.some((line) => line.texts && !line.choice_label))
+  if (!lines.some((line) => (line.texts || line.text_field) && !choices.includes(line)))
     return { button: "Change choice", title: "Change the choice", change: "Choice changed" };
   return {
     button: "Change choice or text",

@@ -180,7 +180,7 @@ export class PackingSlips {
                 "td",
                 {},
                 h("bdi", {}, name),
-                texts &&
+                (texts || choice_label) &&
                   userText(
                     choice_label ?? this.#textLabels.get(item) ?? gettext("Personal text"),
                     "slip-label",

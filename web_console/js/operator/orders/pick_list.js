@@ -18,7 +18,7 @@ class ItemTotal {
   units = 0;
   /** @type {Map<string, number>} The units with each personal text or choice. */
   texts = new Map();
-  /** @type {Line | undefined} The first line with texts, which has their label. */
+  /** @type {Line | undefined} The first line with texts or choices, which has their label. */
   personal;
   /** @type {Api.Order[]} The orders whose refunds do not say which texts are still wanted. */
   doubtful = [];
@@ -30,8 +30,8 @@ class ItemTotal {
 
   add(/** @type {Line} */ line, /** @type {Api.Order} */ order) {
     this.units += line.left;
+    if (line.texts?.length || line.choice_label) this.personal ??= line;
     if (!line.texts?.length) return;
-    this.personal ??= line;
     for (const { text, quantity } of line.texts)
       this.texts.set(text, (this.texts.get(text) ?? 0) + Math.min(quantity, line.left));
     const areUnitsAlike = line.texts[0].quantity === line.quantity;

@@ -7,17 +7,17 @@ import { formatInteger } from "../../lib/format.js";
 import { gettext } from "../../lib/i18n.js";
 import { getItems } from "../items/item_api.js";
 import { FieldGroup, FieldList, integerField, SelectField } from "../widgets/fields.js";
-import { TextField } from "../widgets/form_dialog.js";
+import { CheckboxField, TextField } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";
 
 /**
- * Create a label such as "Engraving" for each line with texts, by item. An order stores only a
- * choice's label, so any other says "Personal text" until its item has been fetched.
+ * Create a label such as "Engraving" for each line with texts or choices, by item. An order stores
+ * only a choice's label, so any other says "Personal text" until its item has been fetched.
  * @param {Pick<Api.ShownLine, "item" | "texts" | "choice_label">[]} lines
  * @param {{ hasPermission(name: string): boolean }} account
  */
 export function createTextLabels(lines, account) {
-  const personal = lines.filter(({ texts }) => texts);
+  const personal = lines.filter((line) => line.texts || line.choice_label);
   const labels = new Map(
     personal.map((line) => [line.item, h("p", { class: "text-label" }, storedLabel(line))]),
   );
@@ -33,6 +33,13 @@ export function createTextLabels(lines, account) {
 /** Return the label of a line's texts, as far as the order knows it. */
 export function storedLabel(/** @type {Pick<Api.ShownLine, "choice_label">} */ line) {
   return line.choice_label ?? "Personal text";
+}
+
+/** Return how many of a line's units have no text or choice. */
+export function countPlainUnits(
+  /** @type {Pick<Api.ShownLine, "texts" | "quantity">} */ { texts = [], quantity: units },
+) {
+  return texts.reduce((rest, { quantity }) => rest - quantity, units);
 }
 
 /**
@@ -53,17 +60,18 @@ export function carriedTexts(texts, areChoices, field) {
  * @param {number} linesMax a text with more lines becomes one paragraph, with marks for its breaks
  */
 export function textList(line, isPartlyRefunded, linesMax = Infinity) {
-  const { texts, quantity: units } = line;
-  if (!texts?.length) return null;
+  const { texts = [] } = line;
+  if (texts.length === 0 && !line.choice_label) return null;
   const rows = texts.map(({ text, quantity }) =>
     h("li", {}, `${formatInteger(quantity)} ×`, h("bdi", {}, markLineBreaks(text, linesMax))),
   );
-  const plain = texts.reduce((rest, { quantity }) => rest - quantity, units);
+  const plain = countPlainUnits(line);
   const none = line.choice_label ? gettext("No choice") : gettext("No text");
   if (plain > 0) rows.push(h("li", {}, `${formatInteger(plain)} × ${none}`));
   return [
     h("ul", { class: "personal-texts" }, rows),
     isPartlyRefunded &&
+      texts.length > 0 &&
       h("strong", {}, gettext("Partly refunded: check which texts are still wanted.")),
   ];
 }
@@ -97,10 +105,15 @@ function createEntryField(
   return new ExactTextField("text", field?.label ?? "Personal text", { lines: 2, hint, check });
 }
 
-/** The texts of a line that staff enter. The item's own rules bind only customers. */
+/**
+ * The texts of a line that staff enter. The item's own rules bind only customers, but staff must
+ * tick a box to leave out a required text.
+ */
 export class LineTexts extends FieldList {
   /** @type {WeakSet<FieldGroup>} The rows whose units were typed, or copied for part of a line. */
   #counted = new WeakSet();
+  #isRequired;
+  #omit;
 
   /**
    * @param {Pick<Api.Item, "text_field">} item
@@ -135,6 +148,12 @@ export class LineTexts extends FieldList {
     });
     this.units = units;
     this.areChoices = Boolean(field?.choices);
+    this.#isRequired = Boolean(field?.required);
+    this.#omit = new CheckboxField("omit", `Continue without a ${noun}`);
+    this.#omit.element.hidden = true;
+    this.list.after(this.#omit.element);
+    this.element.addEventListener("input", () => this.#drawOmission());
+    this.#omit.input.addEventListener("input", () => this.#blankField?.showError(null));
     this.element.classList.add("new-texts");
     this.showValue(field ? [newValue()] : []);
   }
@@ -149,8 +168,37 @@ export class LineTexts extends FieldList {
   /** Let a single choice cover the whole line, unless it has its own number of units. */
   followQuantity() {
     const [row, ...others] = this.rows;
-    if (!this.areChoices || !row || others.length > 0 || this.#counted.has(row)) return;
-    if (this.units.value) row.find(["quantity"]).showValue(this.units.value);
+    const isSingle = this.areChoices && row && others.length === 0 && !this.#counted.has(row);
+    if (isSingle && this.units.value) row.find(["quantity"]).showValue(this.units.value);
+    this.#drawOmission();
+  }
+
+  /** Show the errors of the fields, or else of a missing text, and return the first invalid field. */
+  findInvalidField() {
+    const [invalid] = this.fields.filter((field) => field.read() === null);
+    if (invalid || !this.#isIncomplete || this.#omit.value) return invalid;
+    const field = this.#blankField ?? this.#omit;
+    const request = this.areChoices ? "Make a choice" : "Enter a text";
+    this.#omit.element.hidden = false;
+    this.#omit.showError(null);
+    field.showError(`${request} for each unit, or tick the box.`);
+    return field;
+  }
+
+  /** Remove the box for leaving out a text once none is missing. */
+  #drawOmission() {
+    if (this.#isIncomplete) return;
+    this.#omit.showValue(false);
+    this.#omit.element.hidden = true;
+  }
+
+  get #isIncomplete() {
+    const line = { texts: this.texts, quantity: this.units.value };
+    return this.#isRequired && countPlainUnits(line) > 0;
+  }
+
+  get #blankField() {
+    return this.rows.find(({ value }) => !value.text)?.find(["text"]);
   }
 
   /** The rows that have a text. @returns {Api.LineText[]} */
