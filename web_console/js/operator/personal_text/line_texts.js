@@ -151,7 +151,7 @@ export class LineTexts extends FieldList {
     this.#isRequired = Boolean(field?.required);
     this.#omit = new CheckboxField("omit", `Continue without a ${noun}`);
     this.#omit.element.hidden = true;
-    this.list.after(this.#omit.element);
+    if (this.#isRequired) this.list.after(this.#omit.element);
     this.element.addEventListener("input", () => this.#drawOmission());
     this.#omit.input.addEventListener("input", () => this.#blankField?.showError(null));
     this.element.classList.add("new-texts");
