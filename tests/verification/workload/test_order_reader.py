@@ -52,3 +52,19 @@ def test_order_gets_the_first_currency_that_the_shop_names(versions: Versions) -
 def test_other_changes_are_detected(versions: Versions) -> None:
     with pytest.raises(GuaranteeViolation, match="F1 an order event is the same"):
         read_repeatedly(*versions)
+
+
+def late_payment(matched_by: str, status: str, amount: int = 200) -> dict[str, Any]:
+    payment = {"matched_by": matched_by, "refund": status, "amount": amount}
+    return {"payment": payment, "refunds": [{"id": "cancellation", "status": status}]}
+
+
+def test_upgrade_settles_only_a_payment_that_the_successor_has() -> None:
+    due = late_payment("reference", "due")
+    read_repeatedly(due, late_payment("reference", "done"))
+    for versions in [
+        (late_payment("amount", "due"), late_payment("amount", "done")),
+        (due, late_payment("reference", "done", amount=201)),
+    ]:
+        with pytest.raises(GuaranteeViolation, match="F1 an order event is the same"):
+            read_repeatedly(*versions)
