@@ -9,6 +9,7 @@ from __future__ import annotations
 import sqlite3
 import tarfile
 from contextlib import closing
+from importlib import import_module
 from pathlib import Path
 from typing import Annotated, Literal, get_args, get_origin, get_type_hints
 
@@ -19,7 +20,7 @@ from msgspec import inspect
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since
-from cartnet.verification.simulator.release import current_module, load
+from cartnet.verification.simulator.release import current_module, register_package
 from tests.released import FROZEN, FROZEN_RELEASE, source
 
 pytestmark = pytest.mark.standard
@@ -44,7 +45,7 @@ STORED_AS_JSON = (
 
 
 def released_module(name):
-    return load(source(FROZEN_RELEASE)).module(name)
+    return import_module(f"{register_package(source(FROZEN_RELEASE))}.{name}")
 
 
 def declared_version(hint):

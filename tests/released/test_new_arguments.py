@@ -5,6 +5,7 @@ The release gate derives from these annotations when older processes must be shu
 
 from __future__ import annotations
 
+from importlib import import_module
 from typing import Annotated, Literal
 
 import msgspec
@@ -17,7 +18,7 @@ from cartnet.shop.api.argument_versions import list_arguments
 from cartnet.shop.api.arguments import struct_fields
 from cartnet.shop.api.call import Call
 from cartnet.shop.assembly.definitions import ROUTED
-from cartnet.verification.simulator.release import load
+from cartnet.verification.simulator.release import register_package
 from tests.released import FROZEN, FROZEN_RELEASE, source
 
 pytestmark = pytest.mark.standard
@@ -65,7 +66,8 @@ def unmarked(call, released):
 
 
 def test_new_calls_and_arguments_are_marked():
-    released = load(source(FROZEN_RELEASE)).module("shop.assembly.definitions").ROUTED
+    package = register_package(source(FROZEN_RELEASE))
+    released = import_module(f"{package}.shop.assembly.definitions").ROUTED
 
     found = [e for name, c in ROUTED.items() for e in unmarked(c, released.get(name))]
 

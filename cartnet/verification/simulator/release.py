@@ -47,8 +47,7 @@ class Release:
         :param folder: the parent directory of the release's ``cartnet`` package.
         :raises UnsupportedRelease: the folder does not hold the previous release.
         """
-        self._package = f"{PACKAGE}_release_{next(_NUMBERS)}"
-        sys.meta_path.insert(0, _Finder(self._package, folder / PACKAGE))
+        self._package = register_package(folder)
         if not (
             (folder / PACKAGE / "base" / "versions.py").exists()
             and self.module("base.versions").NEWEST == versions.OLDEST_SERVED
@@ -63,6 +62,14 @@ class Release:
     def module(self, name: str) -> Any:
         """Import one of the release's modules, such as ``base.errors``."""
         return import_module(f"{self._package}.{name}")
+
+
+@cache
+def register_package(folder: Path) -> str:
+    """Make any release importable under a package name of its own, and return that."""
+    package = f"{PACKAGE}_release_{next(_NUMBERS)}"
+    sys.meta_path.insert(0, _Finder(package, folder / PACKAGE))
+    return package
 
 
 def current_module(name: str) -> Any:
