@@ -216,7 +216,10 @@ class SimulatedReviews:
                 )
 
     def _may_be_readdressed(self, order: str) -> bool:
-        """Return whether an order's email may have changed, which ends its consent."""
+        """Return whether staff may have changed an order's email address.
+
+        Such a change removes the order's marketing consent.
+        """
         return any(
             each.args["order"] == order and "email" in each.args.get("contact", ())
             for outcome in ("ok", "unknown")

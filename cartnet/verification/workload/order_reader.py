@@ -155,9 +155,9 @@ class OrderFeedReader(WorkloadClient):
 
 
 def _settle_matched_payment(order: dict[str, Any]) -> None:
-    """Show the refund of a payment that a successor already has as format 15 does.
+    """Mark a late payment's refund as done, if the order's successor has the money.
 
-    Before the upgrade, that payment's event shows the refund as due.
+    Format 14 shows that refund as due, so an upgrade changes the payment's event.
     """
     payment = order.get("payment") or {}
     if payment.get("matched_by") == "reference" and payment.get("refund") == "due":

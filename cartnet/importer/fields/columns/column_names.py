@@ -458,7 +458,7 @@ def may_name_delivery(title: str) -> bool:
 
 
 def rank_as_delivery(title: str) -> int:
-    """Rank a title of quantities: 0 for sent units, 2 for ordered ones, or else 1."""
+    """Return a sort key that puts "Qty sent" before "Qty", and "Qty ordered" last."""
     name = normalise_title(title)
     if _SENT_WORD.search(name):
         return 0

@@ -121,16 +121,16 @@ class Header:
 
     @property
     def is_usable(self) -> bool:
-        """True if the header has an id or a name, and at least one more field."""
+        """True if it has an id or a name and another field, or is a bare delivery."""
         roles = self.positions.keys()
         is_identified = not roles.isdisjoint((*IDENTIFYING_ROLES, "chosen id"))
         return (len(roles) > 1 and is_identified) or self.is_bare_delivery
 
     @cached_property
     def is_bare_delivery(self) -> bool:
-        """True if only the SKUs are read, but an ignored column may hold a delivery.
+        """True for a header such as "SKU,Delivered", of which only the SKU is read.
 
-        Such a file is not refused, so that the import can ask about that column.
+        Such a file is not refused, so that the import can ask about the other column.
         """
         return self.positions.keys() in ({"sku"}, {"id"}) and any(
             is_delivery_title(each) or may_name_delivery(each) for each in self.left_out
