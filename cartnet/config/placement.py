@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 from cartnet.config.cli_options import (
     ALL,
@@ -31,13 +31,13 @@ from cartnet.replication.cluster.topology import (
     group_of_addresses,
 )
 
-LocalHostResolver: TypeAlias = Callable[[Collection[str]], Mapping[str, str]]
+type LocalHostResolver = Callable[[Collection[str]], Mapping[str, str]]
 """A function that finds which of the given hosts are this machine.
 
 It maps each such host to a local address to bind. IPv6 hosts have no brackets.
 """
 
-ShardLookup: TypeAlias = Callable[[Configuration, str], Iterable[Group]]
+type ShardLookup = Callable[[Configuration, str], Iterable[Group]]
 """A function that returns the shards in the running cluster's shard map.
 
 It identifies itself to the cluster by the given name: a replica's name, or ``console``.

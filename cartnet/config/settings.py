@@ -53,7 +53,7 @@ class Setting:
         return replace(self, section=section, key=key)
 
 
-INLINE: Final = object()
+INLINE: Final = sentinel("INLINE")
 """Marks a field whose type is a nested dataclass with further settings."""
 
 

@@ -16,9 +16,7 @@ from typing import (
     Final,
     Literal,
     NamedTuple,
-    ParamSpec,
     Protocol,
-    TypeVar,
 )
 
 import msgspec
@@ -57,8 +55,6 @@ if TYPE_CHECKING:
     from cartnet.importer.plan.report import Report
     from cartnet.shop.api.call import BoundCall
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
 IMPORT_WINDOW_PARTS: Final = 2
 """The most parts of an import in flight. A shopper's checkout may wait behind them."""
@@ -115,7 +111,7 @@ class Shop(Protocol):
 class PlanRunner(Protocol):
     """Runs the steps of an :class:`ImportPlan`, for example in another process."""
 
-    async def run(
+    async def run[**P, T](
         self,
         step: Callable[Concatenate[ImportPlan, P], T],
         *args: P.args,
@@ -467,7 +463,7 @@ class Importer:
             return False
         return True
 
-    async def _commit(self, call: BoundCall[T]) -> T:
+    async def _commit[T](self, call: BoundCall[T]) -> T:
         self.is_committing = True
         try:
             return await self._send(call)
@@ -475,7 +471,7 @@ class Importer:
             self.is_committing = False
             raise
 
-    async def _send(self, call: BoundCall[T]) -> T:
+    async def _send[T](self, call: BoundCall[T]) -> T:
         return call.decode_response(await self._send_raw(call))
 
     async def _send_raw(self, call: BoundCall[object]) -> bytes:

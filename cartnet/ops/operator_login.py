@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 from urllib.parse import urlsplit
 
 from cartnet.base.errors import ApiError
@@ -20,7 +20,6 @@ if TYPE_CHECKING:
 
     from cartnet.config.configuration import Configuration
 
-T = TypeVar("T")
 
 _API_TOKEN: Final = re.compile(rf"{INVENTORY}\.[A-Za-z0-9_-]{{43}}")
 
@@ -79,7 +78,7 @@ class OperatorPassword:
             )
         return {**self.arguments, "code": reply.strip()}
 
-    async def log_in(self, send: Callable[[dict[str, str]], Awaitable[T]]) -> T:
+    async def log_in[T](self, send: Callable[[dict[str, str]], Awaitable[T]]) -> T:
         """Log in through ``send``. This blocks while it fetches a code."""
         try:
             return await send(self.arguments)

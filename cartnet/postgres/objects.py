@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import cache
-from typing import TYPE_CHECKING, Any, Final, TypeVar, override
+from typing import TYPE_CHECKING, Any, Final, override
 
 import msgspec
 from msgspec.structs import replace
@@ -28,7 +28,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.layout import Layout, Table
     from cartnet.replication.objects.rows import ObjectChanges
 
-S = TypeVar("S", bound=msgspec.Struct)
 
 # The new revision goes into `stock_revisions`, so the item's row keeps its old one.
 _ITEM_REVISION: Final = f"""CASE WHEN revision = {MERGED_REVISION} THEN revision
@@ -72,7 +71,7 @@ class TransactionObjects(Tables):
         super().__init__(cursor)
         self.cache(group)
 
-    def queue_get(
+    def queue_get[S: msgspec.Struct](
         self, kind: type[S], key: Any, *, lock: bool = False
     ) -> Callable[[], S | None]:
         """Queue the read of an object, and return a function to fetch and cache it.
@@ -117,7 +116,7 @@ class TransactionObjects(Tables):
                 self._load(layout, row)
 
     @override
-    def select_flushed(
+    def select_flushed[S: msgspec.Struct](
         self, kind: type[S], condition: str, *parameters: Any
     ) -> list[S]:
         """Select objects, then fetch all their child rows (lines) in one round trip."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from base64 import b64decode, b64encode
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import psycopg
 from twisted.internet.defer import Deferred
@@ -30,7 +30,6 @@ PICTURE_TRANSACTIONS_MAX: Final = 3
 PICTURE_TRANSACTION_SECONDS_MAX: Final = 30.0
 """The longest wait for PostgreSQL to store or return a picture."""
 
-T = TypeVar("T")
 
 _TABLE: Final = f'"{INVENTORY}".picture_chunks'
 
@@ -93,7 +92,7 @@ class DatabasePictureStore:
         found = {name for (name,) in rows}
         return [name for name in names if name not in found]
 
-    async def _run(self, begin: bytes, body: Callable[[Transaction], T]) -> T:
+    async def _run[T](self, begin: bytes, body: Callable[[Transaction], T]) -> T:
         async def attempt() -> T:
             job = partial(Transaction(begin).run, body=body)
             return await self._pool.run(job, writes=begin == BEGIN_WRITE)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Coroutine
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import psycopg
 from twisted.internet.defer import CancelledError, Deferred, DeferredSemaphore
@@ -28,10 +28,7 @@ DATABASE_WRITERS_MAX: Final = 16
 DATABASE_READERS_MAX: Final = 8
 """The most concurrent PostgreSQL read transactions per process."""
 
-
-T = TypeVar("T")
-
-Job = Callable[[DatabaseConnection], Coroutine[Any, Any, T]]
+type Job[T] = Callable[[DatabaseConnection], Coroutine[Any, Any, T]]
 
 _CLOCK: Final = b"SELECT extract(epoch FROM clock_timestamp())::float8"
 
@@ -112,7 +109,7 @@ class ConnectionPool:
         for connection in (*self._idle, *self._lent):
             connection.close()
 
-    async def run(self, job: Job[T], *, writes: bool) -> T:
+    async def run[T](self, job: Job[T], *, writes: bool) -> T:
         """Wait for a free reader or writer slot, then run ``job`` on a connection.
 
         If the caller cancels after the job has started, the job still runs to its end
@@ -137,7 +134,7 @@ class ConnectionPool:
         Deferred.fromCoroutine(self.run_unlimited(job)).addBoth(on_done)
         return await done
 
-    async def run_unlimited(self, job: Job[T]) -> T:
+    async def run_unlimited[T](self, job: Job[T]) -> T:
         """Run ``job`` on a connection at once, without taking a slot.
 
         The job gets an idle connection and must not leave a transaction open on it.

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from psycopg import OperationalError, errors
 
@@ -39,7 +39,6 @@ if TYPE_CHECKING:
     from cartnet.postgres.pool import ConnectionPool, Job
     from cartnet.shop.search.schema import Sql, Text
 
-T = TypeVar("T")
 
 SEARCH_SECONDS_MAX: Final = 2.0
 """The time limit of a search on PostgreSQL. Slower ones fail with ``too_large``."""
@@ -172,10 +171,10 @@ class DatabaseIndex:
                 f' EXECUTE FUNCTION "{self._schema}".reject_older_release()'
             )
 
-    async def read(self, job: Callable[[Sql], T]) -> T:
+    async def read[T](self, job: Callable[[Sql], T]) -> T:
         return await self._run(BEGIN_READ, job)
 
-    async def write(self, job: Callable[[Sql], T]) -> T:
+    async def write[T](self, job: Callable[[Sql], T]) -> T:
         def locked(sql: Sql) -> T:
             sql.write("SELECT pg_advisory_xact_lock(?)", [(_LOCK_ID,)])
             return job(sql)
@@ -188,7 +187,7 @@ class DatabaseIndex:
     def close(self) -> None:
         """Do nothing, because the connections belong to the pool."""
 
-    async def _run(self, begin: bytes, job: Callable[[Sql], T]) -> T:
+    async def _run[T](self, begin: bytes, job: Callable[[Sql], T]) -> T:
         def body(transaction: Transaction) -> T:
             transaction.queue(_SETTINGS.encode())
             if begin == BEGIN_WRITE:
@@ -216,7 +215,7 @@ class DatabaseIndex:
                 "unavailable", "the search index cannot be reached: try again"
             ) from None
 
-    async def _write_and_note_loss(self, job: Job[T]) -> T:
+    async def _write_and_note_loss[T](self, job: Job[T]) -> T:
         """Run a write, and remember whether it lost its connection."""
         try:
             result = await self._pool.run(job, writes=True)
@@ -226,7 +225,7 @@ class DatabaseIndex:
         self._was_write_lost = False
         return result
 
-    async def _read_despite_stall(self, job: Job[T]) -> T:
+    async def _read_despite_stall[T](self, job: Job[T]) -> T:
         """Run a read, and repeat it once if it fails before its time is up.
 
         PostgreSQL counts a stall of this process towards the time limit, and closes the

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from psycopg import Error, errors
 from twisted.internet.defer import CancelledError, Deferred, succeed
@@ -75,8 +75,6 @@ DRAIN_WAIT_SECONDS_MAX: Final = 1.0
 the order feed.
 """
 
-
-T = TypeVar("T")
 
 _CONFLICTS: Final = (
     errors.SerializationFailure,
@@ -199,17 +197,19 @@ class DatabaseStore:
         if fetch_count():
             self._on_change(self._topology.inventory)
 
-    def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
+    def read[T](
+        self, query: Callable[[Tables], T], *, stale: bool = False
+    ) -> Deferred[T]:
         """Run a query on a consistent snapshot. Reads are never stale here."""
         return self._run_with_timeout(
             partial(self._query, query), idempotent=True, writes=False
         )
 
-    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+    def read_at_any_format[T](self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run a query. The tables are migrated before any store uses them."""
         return self.read(query)
 
-    def _run_with_timeout(
+    def _run_with_timeout[T](
         self,
         job: Job[T],
         *,
@@ -232,7 +232,7 @@ class DatabaseStore:
             self._request_timeout + 1, self._clock, onTimeoutCancel=translate
         )
 
-    async def _run_with_reconnect(
+    async def _run_with_reconnect[T](
         self, job: Job[T], *, idempotent: bool, writes: bool
     ) -> T:
         """Run a job, and retry on a new connection if its connection is lost.
@@ -298,7 +298,7 @@ class DatabaseStore:
 
     # --- jobs that run on a connection -----------------------------------------------
 
-    async def _query(
+    async def _query[T](
         self, query: Callable[[Tables], T], connection: DatabaseConnection
     ) -> T:
         def body(transaction: Transaction) -> T:
@@ -320,7 +320,7 @@ class DatabaseStore:
             except DatabaseLost as lost:
                 raise DatabaseLost(str(lost)) from None  # The command has not run yet.
 
-    async def _run_transaction(
+    async def _run_transaction[T](
         self,
         begin: bytes,
         body: Callable[[Transaction], T],

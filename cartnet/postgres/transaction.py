@@ -7,7 +7,7 @@ commit, so most transactions take two round trips.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from greenlet import getcurrent, greenlet
 from psycopg import errors
@@ -36,7 +36,6 @@ SECOND_LOCK_WAIT_SECONDS: Final = 0.8
 together outlast a stalled holder, and end before the default ``request_timeout``.
 """
 
-T = TypeVar("T")
 
 BEGIN_READ: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY"
 """The SQL that begins a read transaction, whose statements all see one snapshot."""
@@ -118,7 +117,7 @@ class Transaction:
             _suspend()
         return self._results[number]
 
-    async def run(
+    async def run[T](
         self, connection: DatabaseConnection, body: Callable[[Transaction], T]
     ) -> T:
         """Call ``body`` with this transaction, and commit.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Protocol
 
 from twisted.internet.defer import Deferred
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.fault_gate import Fault, FaultGate
     from cartnet.replication.replica.status import Status
 
-ReadLog: TypeAlias = Callable[[str, int], Deferred[list[str]]]
+type ReadLog = Callable[[str, int], Deferred[list[str]]]
 """A function that reads the last lines of a replica's log file in a thread.
 
 Its arguments are the replica's name and the number of lines.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, Protocol, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -41,10 +41,8 @@ if TYPE_CHECKING:
     from cartnet.web.cluster_rights import ClusterAuthorizer
     from cartnet.web.report import ClusterReport, EventKind, HistoryReport
 
-A = TypeVar("A", bound=Arguments)
-R = TypeVar("R")
 
-CallListener: TypeAlias = Callable[[str, float, Code | None], None]
+type CallListener = Callable[[str, float, Code | None], None]
 """A callback that receives each finished call's name, duration in seconds and error
 code (None on success).
 """
@@ -132,7 +130,7 @@ class ConsoleDispatcher:
         self._serve(calls.GET_HISTORY, self._get_history)
         assert self._methods.keys() == CONSOLE_CALLS.keys()
 
-    def _serve(self, call: Call[A, R], handler: Handler[A, R]) -> None:
+    def _serve[A: Arguments, R](self, call: Call[A, R], handler: Handler[A, R]) -> None:
         self._methods[call.name] = self._audit.wrap(call, handler)
 
     def add_logout_listener(self, listener: Callable[[str], None]) -> None:

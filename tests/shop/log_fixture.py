@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -21,8 +21,6 @@ from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
 from tests.databases import machine_cursor
-
-T = TypeVar("T")
 
 START = 1_700_000_000
 """The time at which the tests' logs begin, in Unix seconds."""
@@ -74,7 +72,7 @@ class LogFixture:
         result = self.replica.apply(self.index, payload)
         return carts.to_response(result) if isinstance(result, CartRow) else result
 
-    def read(self, query: Callable[[Tables], T]) -> T:
+    def read[T](self, query: Callable[[Tables], T]) -> T:
         """Run a query against the flushed tables."""
         return query(Tables(self.replica.cursor))
 

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from random import Random
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 from unittest.mock import patch
 
 import msgspec
@@ -42,7 +42,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.replica.interfaces import RequestHandler
 
-T = TypeVar("T")
 
 EPOCH = 1_700_000_000
 PROPOSAL_SECONDS_MAX = 3.0
@@ -197,7 +196,7 @@ class MemoryGroup:
         leader = self.leader and self.group.member(self.leader).address
         return ApiError("not_leader", "ask the leader", {"leader": leader})
 
-    def query(self, query: Callable[[Tables], T]) -> T:
+    def query[T](self, query: Callable[[Tables], T]) -> T:
         """Run a query against the committed state."""
         names = [name for name, log in self.members.items() if not log.lagging]
         return query(Tables(self.members[names[0]].cursor))
@@ -287,7 +286,9 @@ class MemoryLog:
     def propose(self, command: Command) -> Deferred[CommandResult]:
         return self.memory.propose(self, command)
 
-    def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
+    def read[T](
+        self, query: Callable[[Tables], T], *, stale: bool = False
+    ) -> Deferred[T]:
         self.reads += 1
         if self.read_error is not None:
             return fail(self.read_error)
@@ -302,7 +303,7 @@ class MemoryLog:
         tables.notes = dict(self._tables.notes)  # A read from the cache sees them too.
         return execute(query, tables)
 
-    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+    def read_at_any_format[T](self, query: Callable[[Tables], T]) -> Deferred[T]:
         return self.read(query, stale=True)
 
     def catch_up(self) -> CommandResult | None:

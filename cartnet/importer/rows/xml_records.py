@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from typing import Final, NoReturn, Protocol, TypeVar
+from typing import Final, NoReturn, Protocol
 from xml.parsers import expat
 
 from cartnet.importer.rows.errors import UnreadableFile
-
-T = TypeVar("T")
 
 _FORBIDDEN: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 """The characters that XML does not allow, but that find their way into descriptions."""
@@ -17,7 +15,7 @@ _FORBIDDEN: Final = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]")
 _DEPTH_MAX: Final = 100
 
 
-class Collector(Protocol[T]):
+class Collector[T](Protocol):
     """Receives a parser's events, and appends each complete record to ``records``."""
 
     records: list[T]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Iterable
 from itertools import chain
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 from cartnet.base.errors import ApiError
 from cartnet.importer.rows.text import one_line, shorten
@@ -37,13 +37,11 @@ _MISREAD_BEFORE: Final = (
     " that you have hidden or erased stays so."
 )
 
-T = TypeVar("T")
-
 
 class Shop(Protocol):
     """Sends calls with the session of the user who uploads the file."""
 
-    def send(self, call: BoundCall[T]) -> Awaitable[T]: ...
+    def send[T](self, call: BoundCall[T]) -> Awaitable[T]: ...
 
 
 async def select_new(shop: Shop, plan: ReviewPlan) -> list[UploadedReviewArgs]:

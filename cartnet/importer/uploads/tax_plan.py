@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
     from cartnet.shop.settings.model import Settings
 
-    _Postcodes = dict[PostcodeRateArgs, list[str]]
+type _Postcodes = dict[PostcodeRateArgs, list[str]]
 
 TAX_ERRORS_SHOWN_MAX: Final = 100
 """The most bad rows that the report on a file of tax rates lists."""

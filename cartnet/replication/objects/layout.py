@@ -17,7 +17,6 @@ from typing import (
     Any,
     Final,
     NamedTuple,
-    TypeVar,
     get_args,
     get_type_hints,
 )
@@ -31,7 +30,6 @@ from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
 
-S = TypeVar("S", bound=msgspec.Struct)
 
 Row = tuple[Any, ...]
 
@@ -293,7 +291,7 @@ LAYOUTS: Final[dict[type, Layout]] = {}
 """The layout of each stored struct type."""
 
 
-def stored(
+def stored[S: msgspec.Struct](
     name: str,
     *key: str,
     lines: str = "",

@@ -9,7 +9,7 @@ an invariant is broken, and stops the replica.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
 
@@ -17,10 +17,10 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.replication.objects.tables import Tables
 
-CommandResult: TypeAlias = msgspec.Struct
+type CommandResult = msgspec.Struct
 """The result of a command: a ``CommandRejected``, or a struct of the application."""
 
-ReadAhead: TypeAlias = Callable[["Tables"], bool]
+type ReadAhead = Callable[[Tables], bool]
 """Loads one batch of objects into the cache, and returns whether more remain."""
 
 

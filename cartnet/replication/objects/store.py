@@ -7,7 +7,7 @@ executes them.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol
 
 import msgspec
 
@@ -18,8 +18,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
-
-T = TypeVar("T")
 
 
 class ClientProcess(msgspec.Struct, frozen=True):
@@ -118,7 +116,9 @@ class Store(Protocol):
         ``overloaded``, ``too_large`` or ``unavailable``, the command was not applied.
         """
 
-    def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
+    def read[T](
+        self, query: Callable[[Tables], T], *, stale: bool = False
+    ) -> Deferred[T]:
         """Run a query that sees every command acknowledged before this call.
 
         A ``stale`` query instead runs at once on this member's current state. Fails
@@ -126,7 +126,7 @@ class Store(Protocol):
         ``overloaded``.
         """
 
-    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+    def read_at_any_format[T](self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run a stale query, even if the tables' format is too old to be served.
 
         The query must work on the tables of every format version.

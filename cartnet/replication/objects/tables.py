@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from itertools import chain, islice
-from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, NoReturn, cast
 
 import msgspec
 
@@ -34,13 +34,11 @@ those objects are not cached. This applies only to types that have their own cac
 limit.
 """
 
-S = TypeVar("S", bound=msgspec.Struct)
-T = TypeVar("T")
 
 _ByKind = dict[type, dict[Any, Any]]
 """Objects by struct type and key. None records that a key has no object."""
 
-_MISSING: Final = object()
+_MISSING: Final = sentinel("_MISSING")
 
 
 class NotInMemory(Exception):
@@ -83,7 +81,7 @@ class Tables:
         # The undo log of `run_in_memory`: (dict, key, previous value).
         self._undo: list[tuple[dict[Any, Any], Any, Any]] | None = None
 
-    def get(self, kind: type[S], key: Any) -> S | None:
+    def get[S: msgspec.Struct](self, kind: type[S], key: Any) -> S | None:
         """Return the object with ``key``, or None. A composite key is a tuple."""
         found: S | None
         try:
@@ -162,7 +160,7 @@ class Tables:
             self._undo.append((target, key, target.get(key, _MISSING)))
         target[key] = value
 
-    def run_in_memory(self, function: Callable[..., T], *arguments: Any) -> T:
+    def run_in_memory[T](self, function: Callable[..., T], *arguments: Any) -> T:
         """Call ``function(self, *arguments)`` using only the cache.
 
         :raises NotInMemory: on a cache miss, after undoing the function's changes.
@@ -182,12 +180,14 @@ class Tables:
         finally:
             self._undo = None
 
-    def select(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
+    def select[S: msgspec.Struct](
+        self, kind: type[S], condition: str, *parameters: Any
+    ) -> list[S]:
         """Flush, then return the objects that match an SQL ``WHERE`` condition."""
         self.flush()
         return self.select_flushed(kind, condition, *parameters)
 
-    def select_flushed(
+    def select_flushed[S: msgspec.Struct](
         self, kind: type[S], condition: str, *parameters: Any
     ) -> list[S]:
         """Query like :meth:`select`, but without flushing first.

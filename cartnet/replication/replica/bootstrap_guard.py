@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
@@ -40,7 +40,7 @@ other groups again, or looks again for the file with which the operator allows a
 start.
 """
 
-FindWitness: TypeAlias = Callable[[], Awaitable[str | None]]
+type FindWitness = Callable[[], Awaitable[str | None]]
 """Returns the name of another group's replica that knows of this group's data, or None.
 
 It raises :class:`~cartnet.base.errors.ApiError` if that cannot be decided yet.

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NoReturn, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NoReturn, Protocol
 
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
@@ -64,9 +64,6 @@ APPLY_AT_ONCE_MAX: Final = 256
 """The most committed entries applied directly in the reactor thread. Larger batches go
 to a transaction in the writer thread.
 """
-
-
-T = TypeVar("T")
 
 
 class OutdatedDatabase(Exception):
@@ -237,7 +234,7 @@ class Driver:
         self.with_raft(lambda raft: raft.propose_change(membership))
         return self._proposals.track_entry(membership.index, self.raft.term)
 
-    def read(self, query: Callable[[Tables], T]) -> Deferred[T]:
+    def read[T](self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run ``query`` as a linearizable read, once leadership is confirmed.
 
         The Deferred fails with ``not_leader`` or ``unavailable``.
@@ -253,7 +250,7 @@ class Driver:
         self._schedule_drain()
         return deferred
 
-    def read_applied(self, query: Callable[[Tables], T]) -> Deferred[T]:
+    def read_applied[T](self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run ``query`` as a stale read of the applied state, in any role.
 
         :raises cartnet.base.errors.ApiError: ``unavailable``.

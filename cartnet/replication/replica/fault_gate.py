@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Literal
 
 from twisted.internet.defer import Deferred
 
@@ -26,8 +26,6 @@ if TYPE_CHECKING:
 FAULT_SECONDS_MAX: Final = 600.0
 """An injected pause or isolation ends by itself after this long."""
 
-
-T = TypeVar("T")
 
 Fault = Literal["pause", "resume", "isolate", "heal"]
 
@@ -138,7 +136,7 @@ class FaultGate:
         else:
             action(*args)
 
-    def delay_result(self, result: T) -> T | Deferred[T]:
+    def delay_result[T](self, result: T) -> T | Deferred[T]:
         """Delay a Deferred's result during a pause. Use with ``addBoth``."""
         if not self.paused:
             return result

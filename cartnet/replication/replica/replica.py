@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, TypeAlias, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -76,13 +76,9 @@ log changes in its peers' state.
 """
 
 
-T = TypeVar("T")
-
 _encode = msgspec.json.Encoder().encode
 
-HandlerFactory: TypeAlias = (
-    "Callable[[Store, Callable[[Failure], None]], RequestHandler]"
-)
+type HandlerFactory = Callable[[Store, Callable[[Failure], None]], RequestHandler]
 """Creates a group's request handler from its store and a fatal-error callback."""
 
 
@@ -425,13 +421,15 @@ class Replica:
             )
         return self._require_upgraded().driver.propose(msgspec.Raw(payload))
 
-    def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
+    def read[T](
+        self, query: Callable[[Tables], T], *, stale: bool = False
+    ) -> Deferred[T]:
         """See :meth:`cartnet.replication.objects.store.Store.read`."""
         if stale:
             return self._require_served_format().driver.read_applied(query)
         return self._require_upgraded().driver.read(query)
 
-    def read_at_any_format(self, query: Callable[[Tables], T]) -> Deferred[T]:
+    def read_at_any_format[T](self, query: Callable[[Tables], T]) -> Deferred[T]:
         """See :meth:`cartnet.replication.objects.store.Store.read_at_any_format`."""
         return self._require_running().driver.read_applied(query)
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import CancelledError, maybeDeferred
 from twisted.internet.task import LoopingCall
@@ -60,9 +60,6 @@ SCRUB_TIME_SHARE_MAX: Final = 0.05
 """The largest share of time that a replica spends scrubbing. Large tables are therefore
 scrubbed less often.
 """
-
-
-T = TypeVar("T")
 
 
 def is_disk_error(reason: Failure) -> bool:
@@ -211,7 +208,7 @@ class Scrubber:
     def _scrub_with_lock(self) -> Deferred[ScrubResult]:
         started_at = self._clock.seconds()
 
-        def release(result: T) -> T:
+        def release[T](result: T) -> T:
             if self._lock_request is not None:
                 duration = self._clock.seconds() - started_at
                 self._schedule_scrub(self._schedule.next_seconds(duration))

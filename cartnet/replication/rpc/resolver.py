@@ -10,7 +10,7 @@ import socket
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from threading import Condition, Event, Thread
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.abstract import isIPAddress, isIPv6Address
 from twisted.internet.defer import Deferred, fail, succeed
@@ -37,7 +37,7 @@ until one of the hosts proves to be this machine, or all have resolved.
 """
 
 
-LookUp: TypeAlias = Callable[[str], Sequence[str]]
+type LookUp = Callable[[str], Sequence[str]]
 """Returns a host's IP addresses, or raises OSError or UnicodeError if it has none."""
 
 

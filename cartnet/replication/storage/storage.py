@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred, succeed
@@ -63,8 +63,6 @@ __all__ = [
     "Write",
     "WriteResult",
 ]
-
-T = TypeVar("T")
 
 
 class Storage:
@@ -267,7 +265,7 @@ class Storage:
         """Write all applied changes to the tables."""
         return self.write(Write(sync=False, flush=True))
 
-    def _write_tables(
+    def _write_tables[T](
         self, interaction: Callable[[WriterState], T], *, sync: bool
     ) -> Deferred[T]:
         """Run a transaction that has exclusive use of the object cache."""
@@ -293,14 +291,14 @@ class Storage:
         if self._read_ahead is not None and not self._read_ahead(writer.tables):
             self._read_ahead = None
 
-    def read_cached(self, query: Callable[[Tables], T]) -> T:
+    def read_cached[T](self, query: Callable[[Tables], T]) -> T:
         """Run a query synchronously on the object cache.
 
         :raises NotInMemory: on a cache miss. Use :meth:`read_objects` then.
         """
         return self._writer_state.read_cached(query)
 
-    def read(self, query: Callable[[Cursor], T]) -> Deferred[T]:
+    def read[T](self, query: Callable[[Cursor], T]) -> Deferred[T]:
         """Run a query in one transaction on the reader connection.
 
         It sees only flushed changes. Cancelling the Deferred discards the result but
@@ -308,7 +306,7 @@ class Storage:
         """
         return self._workers.read(query)
 
-    def read_objects(
+    def read_objects[T](
         self, query: Callable[[Tables], T], on_flush_error: Callable[[Failure], object]
     ) -> Deferred[T]:
         """Flush the applied state, then run a query on the reader connection.

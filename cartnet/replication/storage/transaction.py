@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
@@ -38,9 +38,6 @@ OBJECTS_DIRTY_MAX: Final = 16_384
 """A transaction that applies entries also flushes if more than this many objects are
 dirty. Entries applied in the reactor thread are flushed on a schedule instead.
 """
-
-
-T = TypeVar("T")
 
 
 class Write(msgspec.Struct, frozen=True):
@@ -160,7 +157,7 @@ class Job[T]:
         raise NotImplementedError
 
 
-class WriterJob(Job[T]):
+class WriterJob[T](Job[T]):
     """A write transaction, which commits only while the fence is open.
 
     A failure closes the fence, because later writes depend on this one.
@@ -304,7 +301,7 @@ class WriterState:
         self.is_digest_due = False
         return flush
 
-    def read_cached(self, query: Callable[[Tables], T]) -> T:
+    def read_cached[T](self, query: Callable[[Tables], T]) -> T:
         """Run a query on the cache from outside the writer thread.
 
         :raises NotInMemory: on a cache miss, or if the query may have seen a partly
@@ -327,7 +324,7 @@ class WriterState:
             self._sync = sync
 
 
-class ReaderJob(Job[T]):
+class ReaderJob[T](Job[T]):
     """A read transaction, in which all statements see the same state."""
 
     def __init__(self, query: Callable[[Cursor], T], fence: Fence) -> None:

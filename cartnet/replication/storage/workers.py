@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
@@ -25,8 +25,6 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor, Disk, Worker
     from cartnet.replication.raft.messages import Entry
     from cartnet.replication.storage.lock import FileLock
-
-T = TypeVar("T")
 
 
 class StorageClosedError(Exception):
@@ -63,7 +61,7 @@ class Workers:
         self.is_closing = self.is_closed = self._crashed = False
         self._close_waiters: list[Deferred[None]] = []
 
-    def open(self, prepare: Callable[[WriterState], T]) -> Deferred[T]:
+    def open[T](self, prepare: Callable[[WriterState], T]) -> Deferred[T]:
         """Open the writer, run a first transaction on it, and then open the reader."""
         assert self._writer is None, "a storage is opened once"
         if self.is_closing:
@@ -72,7 +70,7 @@ class Workers:
         prepared = self.write(prepare, sync=True).addErrback(_raise_undecodable)
         return prepared.addCallback(self._open_reader)
 
-    def _open_reader(self, result: T) -> T:
+    def _open_reader[T](self, result: T) -> T:
         if not self.is_closing:
             self._reader = self._disk.open(self._path, read_only=True)
         return result
@@ -82,7 +80,7 @@ class Workers:
         """Whether :meth:`open` has succeeded and closing has not begun."""
         return self._reader is not None and not self.is_closing
 
-    def write(
+    def write[T](
         self, interaction: Callable[[WriterState], T], *, sync: bool
     ) -> Deferred[T]:
         """Run a transaction on the writer connection, after all earlier ones."""
@@ -100,13 +98,13 @@ class Workers:
         job = AppendJob(interaction, self.fence, self._writer_state, entries)
         return self._run(self._writer, job)
 
-    def read(self, query: Callable[[Cursor], T]) -> Deferred[T]:
+    def read[T](self, query: Callable[[Cursor], T]) -> Deferred[T]:
         """Run a query in one transaction on the reader connection."""
         if self.is_closing:
             return self.fail_closed()
         return self._run(self._reader, ReaderJob(query, self.fence))
 
-    def scan(
+    def scan[T](
         self, query: Callable[[Cursor], T], fence: Fence | None = None
     ) -> Deferred[T]:
         """Run a long query on its own connection and thread."""
@@ -124,7 +122,7 @@ class Workers:
         scan = self._run(worker, ReaderJob(query, fence or self.fence))
         return scan.addErrback(_raise_undecodable).addBoth(on_done)
 
-    def _run(self, worker: Worker | None, job: Job[T]) -> Deferred[T]:
+    def _run[T](self, worker: Worker | None, job: Job[T]) -> Deferred[T]:
         """Run a job, dropping its result after a cancellation or a crash."""
         assert worker is not None, "open() must be called first"
         outcome: Deferred[T] = Deferred()

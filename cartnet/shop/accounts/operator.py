@@ -6,7 +6,7 @@ The whole cluster gets a single initial password.
 from __future__ import annotations
 
 import base64
-from typing import TYPE_CHECKING, Final, ParamSpec, Protocol, TypeVar
+from typing import TYPE_CHECKING, Final, Protocol
 
 from twisted.internet.defer import CancelledError, Deferred
 
@@ -33,8 +33,6 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.accounts.tables import AccountRow
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
 PASSWORD_BYTES: Final = 15
 """The random bytes in a generated password, which encode to 20 characters."""
@@ -229,7 +227,7 @@ class OperatorAccount:
     def _hash(self, password: str) -> Deferred[str]:
         return Deferred.fromCoroutine(self._passwords.hash(password))
 
-    async def _on_disk(
+    async def _on_disk[**P, T](
         self, function: Callable[P, T], *args: P.args, **kw: P.kwargs
     ) -> T:
         try:
@@ -253,7 +251,7 @@ class OperatorAccount:
         )
         self._on_fatal_error(failure)
 
-    def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:
+    def _with_timeout[T](self, deferred: Deferred[T]) -> Deferred[T]:
         return with_timeout(
             self._environment.clock, self._request_timeout, deferred, _timeout_error
         )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
@@ -23,8 +23,6 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.operator import OperatorAccount
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-
-T = TypeVar("T")
 
 
 class StaffHandlers:
@@ -67,7 +65,7 @@ class StaffHandlers:
             context, lambda tables, _: staff_rules.list_staff(tables)
         )
 
-    async def _read_as_operator(
+    async def _read_as_operator[T](
         self, context: RequestContext, query: Callable[[Tables, int], T]
     ) -> T:
         """Check that the caller is the operator, and run a query.

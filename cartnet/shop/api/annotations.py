@@ -13,8 +13,6 @@ from dataclasses import dataclass
 from functools import cache
 from typing import Annotated, Any, TypeVar, Union, get_args, get_origin, get_type_hints
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True)
 class OnlyFromCluster:
@@ -30,6 +28,8 @@ class SafeToLog:
     """
 
 
+# A `type` statement would hide these markers from `get_type_hints`.
+T = TypeVar("T")
 Trusted = Annotated[T, OnlyFromCluster()]
 Logged = Annotated[T, SafeToLog()]
 

@@ -7,11 +7,7 @@ from dataclasses import KW_ONLY, dataclass
 from typing import (
     TYPE_CHECKING,
     Any,
-    Generic,
     Literal,
-    ParamSpec,
-    TypeAlias,
-    TypeVar,
     cast,
 )
 
@@ -30,10 +26,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.sessions.users import Right
-
-A = TypeVar("A", bound=Arguments)
-R = TypeVar("R", default=object)
-P = ParamSpec("P", default=...)
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
 """The kinds of caller to which a call can be restricted.
@@ -74,14 +66,14 @@ AuditKind = Literal["staff", "account", "username"]
 
 
 @dataclass(frozen=True, slots=True)
-class BoundCall[R_co]:
+class BoundCall[R]:
     """A call with its arguments, ready for :func:`cartnet.shop.api.sender.send`."""
 
     name: str
     args: Any
-    decode_response: Callable[[msgspec.Raw | bytes], R_co]
+    decode_response: Callable[[msgspec.Raw | bytes], R]
 
-    def decoded_as(self, view: type[R]) -> BoundCall[R]:
+    def decoded_as[V](self, view: type[V]) -> BoundCall[V]:
         """Return the same call, for a sender with its own view of the response."""
         return BoundCall(
             self.name, self.args, lambda raw: msgspec.json.decode(raw, type=view)
@@ -89,7 +81,7 @@ class BoundCall[R_co]:
 
 
 @dataclass(eq=False)
-class Call(Generic[A, R, P]):
+class Call[A: Arguments, R = object, **P = ...]:
     """The definition of one call, shared by the line protocol, HTTP and WebSockets.
 
     A call that has a ``command`` or a ``query`` needs no handler.
@@ -232,4 +224,4 @@ class Call(Generic[A, R, P]):
         return self.command(**fields)
 
 
-AnyCall: TypeAlias = Call[Any, Any]
+type AnyCall = Call[Any, Any]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import force_setattr, replace
@@ -51,9 +51,6 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.arguments import RequireVersion
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.api.call import Call
-
-T = TypeVar("T")
-A = TypeVar("A", bound=Arguments)
 
 
 class Listener:
@@ -117,7 +114,7 @@ class Dispatcher:
         """Return whether a handler is registered for a call."""
         return call in self._served
 
-    def serve(self, call: Call[A, T], handler: Handler[A, T]) -> None:
+    def serve[A: Arguments, T](self, call: Call[A, T], handler: Handler[A, T]) -> None:
         """Register the handler of a call."""
         assert not self.serves(call.name), f"{call.name} has a handler already"
         if needs := annotated_fields(call.arguments, Needs):
@@ -129,7 +126,9 @@ class Dispatcher:
             handler = partial(self._audited, handler)
         self._served[call.name] = call, self.session_keep_alive.wrap(handler)
 
-    def serve_unchecked(self, call: Call[A, Any], handler: Handler[A]) -> None:
+    def serve_unchecked[A: Arguments](
+        self, call: Call[A, Any], handler: Handler[A]
+    ) -> None:
         """Register a handler whose result differs from the response that clients get.
 
         For example, a shard returns a cart to which the balancer then adds prices.
@@ -204,7 +203,7 @@ class Dispatcher:
             return _call_after(admission, handler, context)
         return handler(context)
 
-    def _without_newer_arguments(self, call: Call[A, Any], args: A) -> A:
+    def _without_newer_arguments[A: Arguments](self, call: Call[A, Any], args: A) -> A:
         """Drop the arguments that older followers lack, or raise if one is in use."""
         if call.argument_versions.required_version(args) > self.store.version:
             raise self._still_upgrading()
@@ -327,12 +326,12 @@ class Dispatcher:
             result.raise_()
         return result
 
-    async def read(self, context: RequestContext, query: Callable[[Tables], T]) -> T:
+    async def read[T](self, context: RequestContext, query: Callable[[Tables], T]) -> T:
         """Run a query. The read is linearizable unless the request allows ``stale``."""
         reading = self.store.read(query, stale=context.request.stale)
         return await self.wait_until(context.deadline, reading, read_timed_out)
 
-    async def read_linearizable(
+    async def read_linearizable[T](
         self, context: RequestContext, query: Callable[[Tables], T]
     ) -> T:
         """Run a linearizable query, even if the request allows ``stale``."""
@@ -349,7 +348,7 @@ class Dispatcher:
             return True
         return await self.read_linearizable(context, writers_version) < versions.NEWEST
 
-    async def read_response(
+    async def read_response[T](
         self, context: RequestContext, query: Callable[[Tables], T]
     ) -> Response[T]:
         """Run a query for a response, and mark the response if it may be stale."""
@@ -359,7 +358,7 @@ class Dispatcher:
         fields: dict[str, Any] = msgspec.to_builtins(result)
         return StaleResponse({**fields, "stale": True})
 
-    def wait_until(
+    def wait_until[T](
         self,
         deadline: float,
         deferred: Deferred[T],

@@ -8,7 +8,7 @@ gets merged changes and uses no extra memory.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, ClassVar, TypeAlias, TypeVar, override
+from typing import TYPE_CHECKING, Any, ClassVar, override
 
 from cartnet.base.limits import WATCH_KEEPALIVE_SECONDS
 from cartnet.base.timeouts import with_timeout
@@ -18,13 +18,8 @@ from cartnet.shop.api.poller import CoalescingPoller
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
 
-    from twisted.internet.interfaces import IReactorTime
-
-    Listener: TypeAlias = Callable[[Collection[str] | None], None]
-    from collections.abc import Callable
-
     from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import IDelayedCall
+    from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
@@ -32,6 +27,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
+
+type Listener = Callable[[Collection[str] | None], None]
 
 
 class FeedSubscription:
@@ -48,10 +45,6 @@ class FeedSubscription:
     def cancel(self) -> None:
         """Stop sending events."""
         self._feed.remove(self)
-
-
-S = TypeVar("S", bound=FeedSubscription)
-T = TypeVar("T")
 
 
 class Feed[S: FeedSubscription](ABC):
@@ -112,7 +105,7 @@ class Feed[S: FeedSubscription](ABC):
         self._keep_alive()
 
 
-class StoreFeed(Feed[S]):
+class StoreFeed[S: FeedSubscription](Feed[S]):
     """A feed that queries its replica's state after log entries have been applied.
 
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
@@ -154,7 +147,9 @@ class StoreFeed(Feed[S]):
         if self._subscriptions:
             self._poller.wake()
 
-    def _read(self, query: Callable[[Tables], T], *, stale: bool = True) -> Deferred[T]:
+    def _read[T](
+        self, query: Callable[[Tables], T], *, stale: bool = True
+    ) -> Deferred[T]:
         """Run a query within the request timeout."""
         reading = self._store.read(query, stale=stale)
         return with_timeout(

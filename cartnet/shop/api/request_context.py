@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Generic, NewType, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, NewType, TypeVar
 
 import msgspec
 
@@ -13,9 +13,8 @@ if TYPE_CHECKING:
     from cartnet.shop.api.call import AnyCall
     from cartnet.shop.machines.callers import CallerKind
 
+
 A_co = TypeVar("A_co", covariant=True, default=object)
-A = TypeVar("A", default=Any)
-R = TypeVar("R", default=Any)
 
 
 class RequestContext(msgspec.Struct, Generic[A_co]):
@@ -38,8 +37,8 @@ class RequestContext(msgspec.Struct, Generic[A_co]):
 StaleResponse = NewType("StaleResponse", dict[str, Any])
 """The fields of a response, and ``"stale": true``."""
 
-Response: TypeAlias = R | msgspec.Raw | StaleResponse
+type Response[R = Any] = R | msgspec.Raw | StaleResponse
 """A handler's result: the call's response, which may be encoded or marked as stale."""
 
-Handler: TypeAlias = Callable[[RequestContext[A]], Awaitable[Response[R]]]
+type Handler[A = Any, R = Any] = Callable[[RequestContext[A]], Awaitable[Response[R]]]
 """Handles a call in its group, or routes it at a balancer."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from itertools import groupby
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import asdict, replace
 
@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from cartnet.shop.buyers.queries import BuyerOrder, BuyerOrders, FoundAccount
     from cartnet.shop.routing.routes import Routes
 
-T = TypeVar("T")
 
 _BATCHES_INDEXED_MAX: Final = 4
 
@@ -82,7 +81,7 @@ class _Shard:
         self._client = client
         self._deadline = deadline
 
-    async def send(self, call: BoundCall[T]) -> T:
+    async def send[T](self, call: BoundCall[T]) -> T:
         return await send(self._client.call, call, resend=True, deadline=self._deadline)
 
     async def catch_up(self) -> bool:

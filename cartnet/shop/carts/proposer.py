@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from twisted.internet.defer import Deferred
@@ -23,9 +23,6 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-
-
-C = TypeVar("C")
 
 
 class CartProposer:
@@ -84,7 +81,7 @@ class CartProposer:
             "not_leader", "this replica is no longer the leader", {"leader": address}
         )
 
-    async def known_result(
+    async def known_result[C](
         self,
         context: RequestContext,
         command: C,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import OrderedDict
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from twisted.internet import defer
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.interfaces import Client, WatchHandle
 
-    Listener: TypeAlias = Callable[[Collection[str] | None], None]
+type Listener = Callable[[Collection[str] | None], None]
 
 CACHED_ITEMS_MAX: Final = 50_000
 """The most items of a large catalogue that a balancer or web server keeps in memory."""

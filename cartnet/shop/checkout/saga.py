@@ -8,7 +8,7 @@ inventory returns the same decision again, and finishing an order again changes 
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeAlias, assert_never
+from typing import TYPE_CHECKING, assert_never
 
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout.commands import (
@@ -46,7 +46,7 @@ class Superseded:
     """
 
 
-SagaOutcome: TypeAlias = Order | CommandRejected | Superseded
+type SagaOutcome = Order | CommandRejected | Superseded
 
 
 class CheckoutSaga:

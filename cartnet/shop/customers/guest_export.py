@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from abc import ABC, abstractmethod
 from itertools import compress
-from typing import TYPE_CHECKING, Any, Final, TypeVar, override
+from typing import TYPE_CHECKING, Any, Final, override
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -49,8 +49,6 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.withdrawals.results import Withdrawal
 
-A = TypeVar("A", bound=Arguments)
-T = TypeVar("T")
 
 _WITHDRAWALS_CURSOR: Final = re.compile(rf"[0-9]{{1,15}}-[0-9a-f]{{{HASH_DIGITS}}}")
 
@@ -161,7 +159,7 @@ class Export(ABC):
         ]
         return replace(page, withdrawals=tuple(own), next=found.next)
 
-    async def _fetch(self, call: Call[A, T], args: A) -> T:
+    async def _fetch[A: Arguments, T](self, call: Call[A, T], args: A) -> T:
         response = await self._routes.call(call, args, self._context)
         return call.decode_response(msgspec.json.encode(response))
 

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
-from cartnet.shop.api.request_context import A, R
 from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.discounts.calls import normalise_code
 
@@ -49,7 +48,7 @@ class GuessLimit:
         self._in_flight: dict[str, Counter[str]] = {}
         self._accepted: OrderedDict[tuple[str | None, str], None] = OrderedDict()
 
-    def wrap(self, handler: Handler[A, R]) -> Handler[A, R]:
+    def wrap[A, R](self, handler: Handler[A, R]) -> Handler[A, R]:
         """Add the limit to a handler whose call has the argument ``discount_code``."""
         return partial(self._call, handler)
 

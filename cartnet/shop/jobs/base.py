@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, ClassVar, Final, TypeVar, override
+from typing import TYPE_CHECKING, Any, ClassVar, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
 
@@ -29,8 +29,6 @@ POLL_SECONDS: Final = 1.0
 
 QUEUE_POLL_SECONDS: Final = 2.0
 """The interval at which a job looks for work in its queue."""
-
-T = TypeVar("T")
 
 
 class Job(ABC):
@@ -75,11 +73,11 @@ class Job(ABC):
         self._loops.append(loop)
         loop.addErrback(self._on_failure)
 
-    async def send(self, group: Client, call: BoundCall[T]) -> T:
+    async def send[T](self, group: Client, call: BoundCall[T]) -> T:
         """Send a call that is safe to repeat, and retry for one request timeout."""
         return await send(group.call, call, resend=True, deadline=self._deadline())
 
-    def in_time(self, request: Deferred[T]) -> Deferred[T]:
+    def in_time[T](self, request: Deferred[T]) -> Deferred[T]:
         """Limit a request to the inventory to one request timeout."""
         return with_timeout(self._clock, self._request_timeout, request, timed_out)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, TypeAlias, Union, get_args, get_type_hints
+from typing import Any, Union, get_args, get_type_hints
 
 import msgspec
 
@@ -13,7 +13,7 @@ from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.results import NoResult
 
-Rule: TypeAlias = Callable[[Tables, int, int, Any], CommandResult | None]
+type Rule = Callable[[Tables, int, int, Any], CommandResult | None]
 """Applies a command, given the tables, the log index and the time in Unix seconds.
 
 The type annotation of a rule's ``command`` parameter says which commands it applies, as

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias, override
+from typing import TYPE_CHECKING, Final, NamedTuple, override
 
 from twisted.internet.defer import CancelledError
 
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from cartnet.shop.notifications.owner import Owner
     from cartnet.shop.settings.cache import SettingsCache
 
-Compose: TypeAlias = Callable[
+type Compose = Callable[
     ["Tables", "SettingsCache", str, Sequence[DailyNoticeRow], int],
     "MailMessage | None",
 ]

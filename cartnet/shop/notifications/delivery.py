@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, Protocol, TypeVar
+from typing import TYPE_CHECKING, Final, Protocol
 
 from msgspec.structs import astuple, replace
 from twisted.internet.defer import CancelledError, Deferred
@@ -59,7 +59,6 @@ subscriber gets fewer events twice after a change of leader.
 
 _HELD_RETRY_SECONDS: Final = 5.0
 
-T = TypeVar("T")
 
 RETRY_AFTER_SECONDS_MAX: Final = 24 * 3600
 """The longest Retry-After that is honoured."""
@@ -263,7 +262,7 @@ class SubscriberDelivery:
                 return progress
             await pause(self._clock, FEED_RETRY_SECONDS)
 
-    def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:
+    def _with_timeout[T](self, deferred: Deferred[T]) -> Deferred[T]:
         return with_timeout(
             self._clock, self._request_timeout, deferred, _timeout_error
         )

@@ -7,7 +7,7 @@ configuration needs them.
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.machines.daily_notices import LOW_STOCK
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.mails.mail_layout import MailMessage
 
-    SendMail: TypeAlias = Callable[[MailMessage, str], Awaitable[None]]
+type SendMail = Callable[[MailMessage, str], Awaitable[None]]
 
 
 def make_notification_job(context: JobContext) -> LeaderTask | None:

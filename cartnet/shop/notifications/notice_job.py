@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, TypeVar, override
+from typing import TYPE_CHECKING, Final, override
 
 import msgspec
 from msgspec.structs import replace
@@ -39,7 +39,6 @@ if TYPE_CHECKING:
     from cartnet.shop.jobs.context import JobContext
     from cartnet.shop.notifications.owner import Owner
 
-T = TypeVar("T")
 
 _BATCH_SIZE: Final = 25
 _DISCARD_SECONDS: Final = 3600.0
@@ -77,7 +76,7 @@ class NoticeJob(QueueJob):
                 while notices := await self.in_time(self._store.read(read)):
                     await self.record(RemoveOwnerNotices(await self._mail(notices)))
 
-    async def _poll_shards(
+    async def _poll_shards[T](
         self,
         interval: float,
         listing: BoundCall[list[T]],

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 
@@ -26,8 +26,6 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
-
-T = TypeVar("T")
 
 
 class EventReporter:
@@ -88,7 +86,7 @@ class EventReporter:
             return FEED_RETRY_SECONDS
         return EVENT_REPORT_SECONDS
 
-    def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:
+    def _with_timeout[T](self, deferred: Deferred[T]) -> Deferred[T]:
         return with_timeout(self._clock, self._request_timeout, deferred, timed_out)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
@@ -30,8 +30,6 @@ if TYPE_CHECKING:
 
 EVENTS_AT_ONCE_MAX: Final = 100
 """The most order events that are read at once for a subscriber."""
-
-T = TypeVar("T")
 
 
 class FeedEvent(msgspec.Struct, frozen=True):
@@ -97,7 +95,7 @@ class OrderFeed:
                 f"cannot decode a response, probably from another release: {error}",
             ) from None
 
-    async def ask_shard(
+    async def ask_shard[T](
         self, call: BoundCall[T], order: str, deadline: float
     ) -> T | None:
         """Make a call about an order to its shard. Return None if that is lost.

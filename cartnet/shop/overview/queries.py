@@ -41,8 +41,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.overview.results import CurrencyKey
 
-    _Currencies = dict[CurrencyKey, CurrencyKey]
-    """The real currency for each one in the table, where old orders have no code."""
+type _Currencies = dict[CurrencyKey, CurrencyKey]
+"""The real currency for each one in the table, where old orders have no code."""
 
 ORDERS_COUNTED_MAX: Final = 1000
 """The number at which each count of the orders that need attention stops."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.sender import send
@@ -17,8 +17,6 @@ if TYPE_CHECKING:
     from cartnet.shop.api.call import BoundCall
     from cartnet.shop.overview.results import SalesPart
 
-T = TypeVar("T")
-
 
 class ShardReader:
     """Sends one request's reads to a shard."""
@@ -29,7 +27,7 @@ class ShardReader:
         self._deadline = deadline
         self._began_at = clock.seconds()
 
-    async def ask(self, call: BoundCall[T]) -> T:
+    async def ask[T](self, call: BoundCall[T]) -> T:
         """Send a read, and return the shard's response.
 
         :raises ApiError: With the reason ``too_slow`` if the earlier reads took most of

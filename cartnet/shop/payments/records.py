@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
@@ -28,8 +28,6 @@ if TYPE_CHECKING:
         StripeTask,
         UnmatchedPayment,
     )
-
-T = TypeVar("T")
 
 
 class Payment(msgspec.Struct, frozen=True):
@@ -85,7 +83,7 @@ class PaymentRecords:
     async def find_state(self, order: str) -> PaymentState | None:
         return await self._find(calls.GET_PAYMENT_STATE(order=order))
 
-    async def _find(self, call: BoundCall[T]) -> T | None:
+    async def _find[T](self, call: BoundCall[T]) -> T | None:
         try:
             return await send(self.call_shard, call)
         except ApiError as error:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from contextlib import suppress
 from itertools import chain
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
@@ -46,7 +46,6 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
 
-T = TypeVar("T")
 
 CANCEL_WAIT_SECONDS_MAX: Final = 3.0
 """The longest that a cancellation waits for Stripe to end the order's session."""
@@ -207,7 +206,7 @@ class PaymentRoutes:
             bool(self._stripe.failures.describe()),
         )
 
-    def _ask_shards(
+    def _ask_shards[T](
         self, ask: Callable[[Client], Coroutine[Any, Any, Sequence[T]]]
     ) -> Deferred[list[T]]:
         """Call ``ask`` for all shards concurrently, and concatenate the results."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from io import BytesIO
 from itertools import islice
-from typing import TYPE_CHECKING, Any, BinaryIO, Final, TypeVar
+from typing import TYPE_CHECKING, Any, BinaryIO, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
@@ -46,8 +46,6 @@ THUMBNAIL_RETRY_SECONDS: Final = 300.0
 """A console waits this long before it tries again to make a thumbnail that failed."""
 
 THREADS_MAX: Final = 4
-
-T = TypeVar("T")
 
 
 class NoThumbnail(Exception):
@@ -106,7 +104,7 @@ class PictureLibrary:
         self._upload_process.stop()
         self._thumbnail_process.stop()
 
-    async def _in_thread(self, function: Callable[..., T], *args: Any) -> T:
+    async def _in_thread[T](self, function: Callable[..., T], *args: Any) -> T:
         async with self._threads:
             result: T = await self._environment.in_thread(function, *args)
             return result

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, TypeVar, override
+from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
 
@@ -44,8 +44,6 @@ PICTURE_SCRUB_BYTES_PER_SECOND: Final = 2 * 1024**2
 """The highest rate at which a replica rereads its pictures to find damage."""
 
 THREADS_MAX: Final = 2
-
-T = TypeVar("T")
 
 
 class PictureReplica(Listener):
@@ -102,7 +100,7 @@ class PictureReplica(Listener):
             task.cancel()
         self._peers.stop()
 
-    async def _on_disk(self, function: Callable[..., T], *args: Any) -> T:
+    async def _on_disk[T](self, function: Callable[..., T], *args: Any) -> T:
         try:
             async with self._threads:
                 result: T = await self._environment.in_thread(function, *args)

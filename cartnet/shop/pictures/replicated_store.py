@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import Counter
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
@@ -39,8 +39,6 @@ other replicas answer.
 
 CHUNK_SECONDS_MAX: Final = 15.0
 """The longest wait for any other reply, such as to the read or write of one chunk."""
-
-T = TypeVar("T")
 
 
 class ReplicatedStore:
@@ -235,7 +233,7 @@ class ReplicatedStore:
             )
             await self._send(member, call)
 
-    async def _send(
+    async def _send[T](
         self, member: str, call: BoundCall[T], timeout: float = CHUNK_SECONDS_MAX
     ) -> T:
         transport = partial(self._client.call_member, member)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 from functools import partial
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
@@ -27,7 +27,6 @@ if TYPE_CHECKING:
     from cartnet.shop.preorders.totals import ShardTotals, Total
     from cartnet.shop.routing.routes import Routes
 
-T = TypeVar("T")
 
 _CACHE_SECONDS: Final = 10.0
 _CACHED_TOTALS_MAX: Final = 32
@@ -131,7 +130,7 @@ class PreorderListRoute:
                 result.expected_on_hand = items[0].stock + sum(units)
         return result, parts
 
-    async def _ask_shards(
+    async def _ask_shards[T](
         self, shards: list[Client], read: Callable[..., Awaitable[T]], deadline: float
     ) -> tuple[list[T], list[str]]:
         """Return the shards' results, and the names of the shards that failed."""

@@ -33,8 +33,8 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
 
-    CallFor = Callable[[str], BoundCall[object]]
-    """Builds the call that changes the order with a given id."""
+type CallFor = Callable[[str], BoundCall[object]]
+"""Builds the call that changes the order with a given id."""
 
 
 _CALLS_AT_ONCE: Final = 16

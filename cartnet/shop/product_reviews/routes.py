@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from msgspec.structs import replace
@@ -31,8 +31,6 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order
     from cartnet.shop.routing.routes import Routes
     from cartnet.shop.settings.cache import SettingsCache
-
-T = TypeVar("T")
 
 
 class ProductReviewRoutes:
@@ -114,7 +112,7 @@ class ProductReviewRoutes:
         reviews = tuple(replace(each, order=None) for each in found.reviews)
         return replace(found, reviews=reviews)
 
-    async def _ask_inventory(
+    async def _ask_inventory[T](
         self, call: BoundCall[T], context: RequestContext[Any]
     ) -> T:
         inventory = self._forwarder.inventory

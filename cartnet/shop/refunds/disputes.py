@@ -22,8 +22,8 @@ if TYPE_CHECKING:
     from cartnet.shop.refunds.results import Refund
     from cartnet.shop.refunds.tables import RefundRow
 
-    AnyDisputes = Sequence[Dispute] | Sequence[DisputeRow]
-    AnyRefunds = Sequence[Refund] | Sequence[RefundRow]
+type AnyDisputes = Sequence[Dispute] | Sequence[DisputeRow]
+type AnyRefunds = Sequence[Refund] | Sequence[RefundRow]
 
 EVENT_KINDS: Final = {
     "dispute_open": "open",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -24,11 +24,9 @@ if TYPE_CHECKING:
     from cartnet.shop.routing.forwarder import Forwarder
     from cartnet.shop.routing.rights import CallerRights
 
-    type PackerRoute[A] = Callable[[RequestContext[A], str], Awaitable[object]]
-    """Handles a call for a packer, whose name is its second argument."""
+type PackerRoute[A] = Callable[[RequestContext[A], str], Awaitable[object]]
+"""Handles a call for a packer, whose name is its second argument."""
 
-A = TypeVar("A", bound=Arguments)
-R = TypeVar("R")
 
 _CHECKED_BY_DEFAULT: Final[dict[Destination, tuple[Access, ...]]] = {
     "session": ("anyone", "shopper", "user", "operator"),
@@ -58,7 +56,7 @@ class Routes:
             "inventory": self.forward_to_inventory,
         }
 
-    def add(self, call: Call[A, R], route: Handler[A, R]) -> None:
+    def add[A: Arguments, R](self, call: Call[A, R], route: Handler[A, R]) -> None:
         """Give a call a route of its own."""
         assert call.name not in self._own, f"{call.name} has a route already"
         self._own[call.name] = route
@@ -67,7 +65,9 @@ class Routes:
         """Set the default route of the calls to a group."""
         self._defaults[group] = route
 
-    def add_for_packers(self, call: Call[A, R], route: PackerRoute[A]) -> None:
+    def add_for_packers[A: Arguments, R](
+        self, call: Call[A, R], route: PackerRoute[A]
+    ) -> None:
         """Open a call that needs the right ``orders`` to packers, by a second route.
 
         Only a client's own request takes it. So a route that checks its caller's access
@@ -98,12 +98,14 @@ class Routes:
                 raise
         return await self._for_packers[context.call.name](context, caller.user)
 
-    def replace(self, call: Call[A, R], route: Handler[A, R]) -> Handler[A]:
+    def replace[A: Arguments, R](
+        self, call: Call[A, R], route: Handler[A, R]
+    ) -> Handler[A]:
         """Replace a call's route. Return the old route, which the new one may call."""
         former, self._own[call.name] = self.find(call), route
         return former
 
-    def find(self, call: Call[A, R]) -> Handler[A, R]:
+    def find[A: Arguments, R](self, call: Call[A, R]) -> Handler[A, R]:
         """Return the route of a call."""
         if call.name in self._own:
             return self._own[call.name]
@@ -113,7 +115,7 @@ class Routes:
         )
         return self._defaults[call.group]
 
-    async def call(
+    async def call[A: Arguments, R](
         self, call: Call[A, R], args: A, context: RequestContext
     ) -> Response[R]:
         """Route another call on behalf of a request's caller, within its deadline."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 from itertools import chain
-from typing import TYPE_CHECKING, Final, TypeVar, override
+from typing import TYPE_CHECKING, Final, override
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -54,8 +54,6 @@ SEARCHES_WAITING_MAX: Final = 200
 
 _PAGE_BYTES_MAX: Final = LINE_BYTES_MAX // 2
 
-T = TypeVar("T")
-
 
 class SearchHandlers(Listener):
     """Finds items in the index, and reads their current values from the catalogue.
@@ -88,7 +86,7 @@ class SearchHandlers(Listener):
     def stop(self) -> None:
         self.indexer.stop()
 
-    async def _query(
+    async def _query[T](
         self, context: RequestContext, job: Callable[[Sql], T], *, may_lag: bool = False
     ) -> tuple[T, bool]:
         """Return the result of the query ``job``, and whether the index was current."""
@@ -129,7 +127,9 @@ class SearchHandlers(Listener):
 
         return await self._read(context, query)
 
-    async def _read(self, context: RequestContext, query: Callable[[Tables], T]) -> T:
+    async def _read[T](
+        self, context: RequestContext, query: Callable[[Tables], T]
+    ) -> T:
         reading = self._dispatcher.store.read(query, stale=True)
         return await self._dispatcher.wait_until(
             context.deadline, reading, read_timed_out

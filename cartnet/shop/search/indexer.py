@@ -13,7 +13,7 @@ and only applies new changes.
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -80,8 +80,6 @@ INDEX_QUICK_CHANGES_MAX: Final = 200
 
 _BUSY_PAUSE_SECONDS: Final = 0.25
 _REST_SECONDS_MAX: Final = 0.05
-
-T = TypeVar("T")
 
 
 class _Step(msgspec.Struct):
@@ -166,7 +164,7 @@ class Indexer:
             await self._wait_for(revision)
         return self._has_reached(revision) and not self._is_in_long_pass
 
-    async def query(self, job: Callable[[Sql], T]) -> T:
+    async def query[T](self, job: Callable[[Sql], T]) -> T:
         """Run a query on the index.
 
         :raises ApiError: ``unavailable`` while the index is being built.
@@ -348,7 +346,7 @@ class Indexer:
             self._state = replace(state, pass_after="")
             self._wake_waiters()
 
-    async def _write(self, job: Callable[[Sql], T]) -> T:
+    async def _write[T](self, job: Callable[[Sql], T]) -> T:
         """Write to the index. If the disk is full, abandon any bulk build.
 
         Abandoning it frees the space of the unfinished index file.

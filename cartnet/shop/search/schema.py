@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 import msgspec
 
@@ -12,7 +12,6 @@ from cartnet.base.errors import ApiError
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-T = TypeVar("T")
 
 LAYOUT: Final = 2
 """The version of the index's tables.
@@ -267,7 +266,7 @@ class Draft(Protocol):
     async def create(self) -> None:
         """Start a file with empty tables, and without ``INDEXES``."""
 
-    async def write(self, job: Callable[[Sql], T], *, sync: bool = False) -> T:
+    async def write[T](self, job: Callable[[Sql], T], *, sync: bool = False) -> T:
         """Run ``job`` on the new file. If ``sync`` is set, sync the whole file too."""
 
     async def install(self) -> None:
@@ -297,13 +296,13 @@ class Index(Protocol):
             the catalogue may have been replaced, or another release has written rows.
         """
 
-    async def read(self, job: Callable[[Sql], T]) -> T:
+    async def read[T](self, job: Callable[[Sql], T]) -> T:
         """Run a job on a consistent snapshot.
 
         :raises ApiError: :func:`too_much_work`, if the job exceeds the engine's limit.
         """
 
-    async def write(self, job: Callable[[Sql], T]) -> T:
+    async def write[T](self, job: Callable[[Sql], T]) -> T:
         """Run a job in a transaction, while no other job writes."""
 
     async def discard(self) -> None:

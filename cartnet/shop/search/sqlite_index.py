@@ -12,7 +12,7 @@ import re
 from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 from operator import add
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred, DeferredList, succeed
@@ -39,7 +39,6 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Worker
     from cartnet.shop.search.schema import Sql, Text
 
-T = TypeVar("T")
 
 _SUFFIX: Final = ".search.db"
 
@@ -155,13 +154,13 @@ class SqliteIndex:
         self.remove_draft()
         return True
 
-    async def read(self, job: Callable[[Sql], T]) -> T:
+    async def read[T](self, job: Callable[[Sql], T]) -> T:
         if self._held is not None:
             self._held.append(Deferred())
             await self._held[-1]
         return await _run(self._reader, partial(_read, job), writes=False)
 
-    async def write(self, job: Callable[[Sql], T]) -> T:
+    async def write[T](self, job: Callable[[Sql], T]) -> T:
         if not self._disk.exists(self._path):
             raise IndexDamaged("its file was deleted")
         return await _run(self._writer, partial(_transact, job), writes=True)
@@ -243,7 +242,7 @@ class _Draft:
         await _run(self._worker, configure, writes=True)
         await self.write(partial(run_all, _CREATE_TABLES))
 
-    async def write(self, job: Callable[[Sql], T], *, sync: bool = False) -> T:
+    async def write[T](self, job: Callable[[Sql], T], *, sync: bool = False) -> T:
         def run(connection: Any) -> T:
             level = "FULL" if sync else "OFF"
             connection.cursor().execute(f"PRAGMA synchronous = {level}")

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.api.dispatcher import Dispatcher
 
-    PickupRatesQuery = Callable[[Tables, Settings], str | None]
+type PickupRatesQuery = Callable[[Tables, Settings], str | None]
 
 POLL_PAUSE_SECONDS: Final = 0.05
 """The shortest interval between two checks for changed settings."""

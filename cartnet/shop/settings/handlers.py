@@ -40,9 +40,9 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.feed import PickupRatesQuery
     from cartnet.shop.settings.shop_currency import ShopCurrency
 
-    DecimalsCheck = Callable[
-        [Tables, Settings, Settings, dict[str, Any]], ApiError | None
-    ]
+type DecimalsCheck = Callable[
+    [Tables, Settings, Settings, dict[str, Any]], ApiError | None
+]
 
 
 class SettingsHandlers(Listener):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.settings.model import Settings
 
-FirstVersionSource: TypeAlias = "Callable[[float], Awaitable[int]]"
+type FirstVersionSource = Callable[[float], Awaitable[int]]
 """A function that takes a deadline, and returns the format version at which the shop
 was created, or 0 if that was below 7.
 """

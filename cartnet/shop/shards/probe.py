@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MIN
@@ -31,8 +31,6 @@ PROBE_FIRST_SECONDS: Final = 30.0
 Otherwise shards that are only slow would have to serve every call twice.
 """
 
-T = TypeVar("T")
-
 
 class ShardProbe:
     """Tests shards with a linearizable read, which needs a leader and its majority.
@@ -46,7 +44,7 @@ class ShardProbe:
         self._silent_until: dict[str, float] = {}
         self._probes_first_until = -math.inf
 
-    async def call_any(
+    async def call_any[T](
         self,
         names: Sequence[str],
         call: Callable[[str, float], Awaitable[T]],

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.shards.follower import ShardMap
 
-    StaffCheck = Callable[[RequestContext], Awaitable[bool]]
+type StaffCheck = Callable[[RequestContext], Awaitable[bool]]
 
 GATE_SECONDS_MAX: Final = 2.0
 """The longest that the first use of a new feature waits for an upgrade to finish."""

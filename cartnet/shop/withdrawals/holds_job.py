@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, TypeVar, override
+from typing import TYPE_CHECKING, Final, override
 
 from msgspec.structs import replace
 from twisted.internet.defer import CancelledError
@@ -22,8 +22,6 @@ if TYPE_CHECKING:
 
 PASS_SECONDS: Final = 5.0
 """The pause between two comparisons of the statements with the flags."""
-
-T = TypeVar("T")
 
 
 class HoldsJob(Job):
@@ -70,7 +68,7 @@ class HoldsJob(Job):
         if is_complete and None not in counts:
             self._last_problems.clear()
 
-    async def _attempt(self, shard: str, work: Awaitable[T]) -> T | None:
+    async def _attempt[T](self, shard: str, work: Awaitable[T]) -> T | None:
         """Return the result of some work on a shard, or None if the shard fails."""
         try:
             return await work

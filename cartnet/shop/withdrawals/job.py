@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, TypeVar, assert_never, override
+from typing import TYPE_CHECKING, Final, assert_never, override
 
 from twisted.internet.defer import CancelledError, Deferred
 
@@ -36,8 +36,6 @@ GIVE_UP_SECONDS: Final = 5 * 24 * 3600
 """A mail is given up if it is still deferred after this long (RFC 5321, 4.5.4.1)."""
 
 _NO_MAIL: Final = "the shop has no mail server"
-
-T = TypeVar("T")
 
 
 def make_withdrawals_job(context: JobContext) -> WithdrawalsJob:
@@ -104,7 +102,7 @@ class WithdrawalsJob(ShardJob):
         attempt.addErrback(lambda failure: failure.trap(CancelledError))
         attempt.addBoth(self._on_attempt_ended, key)
 
-    def _on_attempt_ended(self, result: T, key: tuple[str, str, str]) -> T:
+    def _on_attempt_ended[T](self, result: T, key: tuple[str, str, str]) -> T:
         del self._attempts[key]
         return result
 

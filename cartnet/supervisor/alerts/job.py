@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
@@ -41,8 +41,6 @@ ALERT_MAIL: Final = "mail about problems"
 """The label for alert mails on the operator's page, shown if they cannot be sent."""
 
 _NOTICES: Final = {name for name, kind in KINDS.items() if kind.is_notice}
-
-T = TypeVar("T")
 
 
 class AlertJob:
@@ -210,6 +208,6 @@ class AlertJob:
                 await self._with_timeout(self._store.propose(ReplaceAlerts(alerts)))
                 self._stored = alerts
 
-    def _with_timeout(self, request: Deferred[T]) -> Deferred[T]:
+    def _with_timeout[T](self, request: Deferred[T]) -> Deferred[T]:
         clock = self._environment.clock
         return with_timeout(clock, self._request_timeout, request, timed_out)

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from cartnet.supervisor.health import ProcessHealth
     from cartnet.supervisor.problems import Findings
 
-    SendAlerts = Callable[[Sequence[AlertRow], int], Awaitable[None]]
+type SendAlerts = Callable[[Sequence[AlertRow], int], Awaitable[None]]
 
 
 class Watchdog(PeriodicCheck):

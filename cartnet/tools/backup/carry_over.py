@@ -7,7 +7,7 @@ The records are copied too, so that a further restore finds them.
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -40,7 +40,6 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.format import GroupPart
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
-S = TypeVar("S", bound=msgspec.Struct)
 
 _KINDS: Final = {
     LAYOUTS[kind].table.name: kind
@@ -77,7 +76,7 @@ class LaterGroup:
             if hash_subject("login", row.username) in subjects
         }
 
-    def rows(self, kind: type[S]) -> list[S]:
+    def rows[S: msgspec.Struct](self, kind: type[S]) -> list[S]:
         return self._rows[kind]
 
 

@@ -7,7 +7,7 @@ histories, and also lists the kinds of event for which it has no name.
 from __future__ import annotations
 
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
@@ -38,7 +38,6 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.commands import RequestedLine
     from cartnet.shop.refunds.results import RefundedLine
 
-S = TypeVar("S", bound=msgspec.Struct)
 
 _KINDS: Final = {
     "paid": "payment",
@@ -130,7 +129,9 @@ class _Comparison:
             source = self._name(row.order_id) if row.order_id else f'"{row.contract}"'
             yield Loss("withdrawal", f"from {source}", row.received_at, row.number)
 
-    def _added(self, kind: type[S], *key: str, group: str | None = None) -> Iterator[S]:
+    def _added[S: msgspec.Struct](
+        self, kind: type[S], *key: str, group: str | None = None
+    ) -> Iterator[S]:
         """Yield the new rows whose columns ``key`` match those of no old row."""
         identify = attrgetter(*key)
         known = set(map(identify, read_rows(self._old, kind, group)))

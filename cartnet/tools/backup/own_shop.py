@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.running_shop import RunningShop
     from cartnet.replication.client.group import GroupClient
 
-    Question = Callable[[Any], Coroutine[Any, Any, "OwnShop | None"]]
+type Question = Callable[[Any], Coroutine[Any, Any, OwnShop | None]]
 
 
 class OwnShop(NamedTuple):

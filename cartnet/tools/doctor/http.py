@@ -11,7 +11,7 @@ from contextlib import closing, suppress
 from dataclasses import dataclass
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
@@ -21,7 +21,6 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
     from email.message import Message
 
-T = TypeVar("T")
 
 _SILENCE_SECONDS_MAX: Final = 8
 _BODY_BYTES_MAX: Final = 4 * 1024**2
@@ -32,7 +31,7 @@ class Response(NamedTuple):
     headers: Message
     body: bytes
 
-    def decode(self, kind: type[T]) -> T | None:
+    def decode[T](self, kind: type[T]) -> T | None:
         """Return the JSON body, or None if it is anything other than a ``kind``."""
         with suppress(ValueError, msgspec.DecodeError):
             return msgspec.json.decode(self.body, type=kind)

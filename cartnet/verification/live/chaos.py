@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, Literal, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, Literal, Protocol
 
 import msgspec
 from twisted.internet.task import deferLater
@@ -63,7 +63,7 @@ such a replica could not be started again by an admin command.
 """
 
 
-UndoResult: TypeAlias = Literal["done", "needless", "failed"]
+type UndoResult = Literal["done", "needless", "failed"]
 """The result of undoing a fault. ``needless`` means that the fault was not active."""
 
 

@@ -17,7 +17,7 @@ from cartnet.shop.settings.model import Settings
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    Call = Callable[[str, dict[str, Any]], Awaitable[msgspec.Raw]]
+type Call = Callable[[str, dict[str, Any]], Awaitable[msgspec.Raw]]
 
 PLACEHOLDER: Final = "Test order, do not ship"
 EMAIL: Final = "check@example.invalid"

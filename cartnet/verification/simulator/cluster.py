@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred, maybeDeferred
@@ -53,7 +53,6 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.replica import Replica
     from cartnet.verification.simulator.release import Release
 
-T = TypeVar("T")
 
 SMALL_CONFIGURATION = f"""
 [cluster]
@@ -531,7 +530,7 @@ class SimulatedCluster:
     def random(self, purpose: str) -> Random:
         return self.world.random(purpose)
 
-    def run_until_complete(self, work: Awaitable[T]) -> T:
+    def run_until_complete[T](self, work: Awaitable[T]) -> T:
         """Run until ``work`` is done; return its result or raise its error."""
         outcome: list[Any] = []
         ensureDeferred(cast("Any", work)).addBoth(outcome.append)

@@ -6,7 +6,7 @@ import dataclasses
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred, execute
@@ -36,7 +36,6 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.world import World
     from cartnet.verification.workload.findings import Tally
 
-T = TypeVar("T")
 
 SHOP_URL: Final = "https://shop.invalid"
 
@@ -169,7 +168,7 @@ class SimulatedStripe:
 
     # --- Requests --------------------------------------------------------------------
 
-    def request(self, clock: IReactorTime, action: Callable[[], T]) -> Deferred[T]:
+    def request[T](self, clock: IReactorTime, action: Callable[[], T]) -> Deferred[T]:
         """Carry out a request, even if its sender dies meanwhile.
 
         :param clock: the clock of the sending process, which delivers the response.
@@ -197,7 +196,7 @@ class SimulatedStripe:
     def _latency(self) -> float:
         return self._random.expovariate(1 / LATENCY_SECONDS)
 
-    def once(self, key: str, action: Callable[..., T], *args: object) -> T:
+    def once[T](self, key: str, action: Callable[..., T], *args: object) -> T:
         """Attempt a request, or replay the outcome saved for its idempotency key."""
         if key not in self._responses:
             try:
@@ -212,7 +211,7 @@ class SimulatedStripe:
         result: T = response
         return result
 
-    def attempt(self, action: Callable[..., T], *args: object) -> T:
+    def attempt[T](self, action: Callable[..., T], *args: object) -> T:
         """Carry out a request, or fail with a server error.
 
         A request that fails in this way may still be carried out later.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred, succeed
 
@@ -23,8 +23,6 @@ if TYPE_CHECKING:
     )
     from cartnet.verification.simulator.stripe import SimulatedStripe
 
-T = TypeVar("T")
-
 
 class StripeConnection:
     """Implements ``StripeApi``. A response is delayed, and lost if the process dies."""
@@ -35,7 +33,7 @@ class StripeConnection:
         self._stripe = stripe
         self._clock = clock
 
-    def _request(self, action: Callable[..., T], *args: object) -> Deferred[T]:
+    def _request[T](self, action: Callable[..., T], *args: object) -> Deferred[T]:
         return self._stripe.request(self._clock, partial(action, *args))
 
     def check_key(self, *, for_dashboard: bool = False) -> Deferred[None]:

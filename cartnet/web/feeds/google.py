@@ -45,7 +45,7 @@ from __future__ import annotations
 import re
 from datetime import UTC, date, datetime
 from html import escape
-from typing import TYPE_CHECKING, Final, Literal, TypeAlias
+from typing import TYPE_CHECKING, Final, Literal
 from urllib.parse import quote
 from zoneinfo import ZoneInfo
 
@@ -63,7 +63,7 @@ if TYPE_CHECKING:
     from cartnet.shop.settings.model import Settings
     from cartnet.web.pages.catalogue import DisplayItem
 
-Reason: TypeAlias = Literal[
+type Reason = Literal[
     "no_picture",
     "picture_format",
     "no_price",

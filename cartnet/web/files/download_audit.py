@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 
@@ -19,8 +19,6 @@ if TYPE_CHECKING:
     from cartnet.shop.api.call import BoundCall
     from cartnet.web.files.shop_client import ShopClient
     from cartnet.web.http.channel import HttpRequest
-
-T = TypeVar("T")
 
 
 def record_download(
@@ -40,7 +38,7 @@ def record_download(
     if token is None:
         return
 
-    async def ask(call: BoundCall[T]) -> T | None:
+    async def ask[T](call: BoundCall[T]) -> T | None:
         try:
             return await shop.send_once(call)
         except ApiError:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
     from cartnet.shop.orders.results import Order, ShownLine
 
-    _MoneyFormat = Callable[[int | None], str]
+type _MoneyFormat = Callable[[int | None], str]
 
 RATES_PER_ROW: Final = 4
 """The number of tax rates that have columns of their own. The header is written before

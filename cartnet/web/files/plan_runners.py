@@ -12,7 +12,7 @@ import io
 import os
 import sqlite3
 import tempfile
-from typing import IO, TYPE_CHECKING, Any, Concatenate, Final, ParamSpec, TypeVar
+from typing import IO, TYPE_CHECKING, Any, Concatenate, Final
 
 from cartnet.base.child_process import (
     ChildExited,
@@ -33,8 +33,6 @@ if TYPE_CHECKING:
     from cartnet.base.currencies import Currency
     from cartnet.importer.fields.context import ImportOptions
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
 WORKBOOK_SECONDS_MAX: Final = 60.0
 """A workbook is rejected if opening it takes longer than this."""
@@ -94,7 +92,7 @@ class PlanHost:
         else:
             self._plan = _LocalPlan(file, options, currency, today)
 
-    async def run(
+    async def run[**P, T](
         self,
         step: Callable[Concatenate[ImportPlan, P], T],
         *args: P.args,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -31,8 +31,6 @@ EXPORT_RETRY_SECONDS: Final = 0.5
 
 _TRANSIENT_CODES: Final = ("unavailable", "overloaded", "timeout")
 """The error codes to retry. Every call made through this module is idempotent."""
-
-T = TypeVar("T")
 
 
 class _LocalCaller:
@@ -63,7 +61,7 @@ class ShopClient:
         self._caller = _LocalCaller() if request is None else HttpCaller(request)
         self._session = session or (None if request is None else session_of(request))
 
-    async def send(self, call: BoundCall[T], *, first: bool = False) -> T:
+    async def send[T](self, call: BoundCall[T], *, first: bool = False) -> T:
         """Send a call as :meth:`send_raw` does, and decode its response."""
         return call.decode_response(await self.send_raw(call, first=first))
 
@@ -88,7 +86,7 @@ class ShopClient:
                     raise
             await self.pause(EXPORT_RETRY_SECONDS)
 
-    async def send_once(self, call: BoundCall[T], *, first: bool = False) -> T:
+    async def send_once[T](self, call: BoundCall[T], *, first: bool = False) -> T:
         """Send a call without retrying it, and return its decoded response."""
         return call.decode_response(await self._attempt(call, first))
 

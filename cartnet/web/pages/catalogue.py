@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import OrderedDict
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred
@@ -79,8 +79,6 @@ _SHARED_CALLS: Final = frozenset(
     }
 )
 """The calls whose responses pages can share until a new cache ``Generation`` begins."""
-
-T = TypeVar("T")
 
 
 class DisplayItem(Product, frozen=True):
@@ -229,7 +227,7 @@ class CatalogueReader:
         self._caching, self._generation = caching, generation
         self.is_current = generation is not None
 
-    async def read(
+    async def read[T](
         self, call: BoundCall[T], seconds: float = PAGE_WAIT_SECONDS_MAX
     ) -> T:
         """Make a call, leaving out the arguments that are None or False.
@@ -239,7 +237,7 @@ class CatalogueReader:
         """
         return await self._read(call, seconds)
 
-    async def read_optional(self, call: BoundCall[T]) -> T | None:
+    async def read_optional[T](self, call: BoundCall[T]) -> T | None:
         """Make a call for a part that the page can do without. Return None on error.
 
         Unlike :meth:`read_extra`, this marks the page as stale during an outage.
@@ -251,7 +249,7 @@ class CatalogueReader:
             self.is_stale |= is_outage(error)
             return None
 
-    async def read_extra(self, call: BoundCall[T]) -> T | None:
+    async def read_extra[T](self, call: BoundCall[T]) -> T | None:
         """Make a call for an optional part of a page. Return None if slow or failed.
 
         A failure does not make the page stale. After a timeout, other pages skip such
@@ -272,7 +270,7 @@ class CatalogueReader:
             return error.code == "not_found"
         return False
 
-    async def _read_extra(self, call: BoundCall[T]) -> T:
+    async def _read_extra[T](self, call: BoundCall[T]) -> T:
         recent, clock = self._recent, self._clock
         response, args = Response(b""), _encode_arguments(call)
         is_paused = recent is not None and clock.seconds() < recent.extras_paused_until
@@ -300,7 +298,7 @@ class CatalogueReader:
         self.responses.append(response.body)
         self.is_current &= response.is_current
 
-    async def _read(self, call: BoundCall[T], seconds: float) -> T:
+    async def _read[T](self, call: BoundCall[T], seconds: float) -> T:
         args = _encode_arguments(call)
         key = call.name.encode() + args
         recent = self._recent and self._recent.get(key)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Coroutine, Mapping
 from functools import cache, partial
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote, unquote, unquote_to_bytes
 
 import msgspec
@@ -97,8 +97,8 @@ OLD_SESSION_SECONDS_MAX: Final = 0.5
 """The longest that a login waits while the client's previous session is logged out."""
 
 
-_Response: TypeAlias = "Deferred[bytes] | Coroutine[Any, Any, bytes]"
-_Handler: TypeAlias = "Callable[[HttpRequest, Mapping[str, str]], _Response]"
+type _Response = Deferred[bytes] | Coroutine[Any, Any, bytes]
+type _Handler = Callable[[HttpRequest, Mapping[str, str]], _Response]
 
 
 @cache

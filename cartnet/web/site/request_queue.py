@@ -15,7 +15,7 @@ import itertools
 import math
 from collections import deque
 from heapq import heappop, heappush
-from typing import TYPE_CHECKING, Final, Literal, TypeAlias
+from typing import TYPE_CHECKING, Final, Literal
 
 from twisted.internet.defer import Deferred
 
@@ -55,7 +55,7 @@ Stripe are always slow.
 TURN_SECONDS_MAX: Final = 0.01
 """After starting requests for this long, the queue lets the reactor do other work."""
 
-RequestKind: TypeAlias = Literal["urgent call", "call", "page"]
+type RequestKind = Literal["urgent call", "call", "page"]
 """The kinds of request. A page is never refused, because nothing would retry it. A slow
 page does not count as a sign of saturation, because it may have waited for a group that
 is down and then used a cached result.

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from decimal import Decimal
 from functools import partial
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from cartnet.shop.documents.pdf.content import payment_method_name
 from cartnet.shop.settings.entries import STANDARD_CLASS, TaxRate
@@ -23,7 +23,7 @@ from cartnet.web.woocommerce.wire import (
     WooError,
 )
 
-_Entries: TypeAlias = list[dict[str, Any]]
+type _Entries = list[dict[str, Any]]
 
 _EMPTY_LISTS: Final = (
     "system_status/tools",

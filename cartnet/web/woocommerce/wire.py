@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from urllib.parse import parse_qsl
 from zoneinfo import ZoneInfo
 
@@ -41,8 +41,7 @@ _OFFSET_MAX: Final = 10**9
 _INTEGER: Final = re.compile(r"(-?[0-9]{1,15})(\.0*)?")
 _FLAGS: Final = {"true": True, "1": True, "false": False, "0": False}
 
-T = TypeVar("T")
-Handler: TypeAlias = Callable[["AppRequest"], Awaitable[object]]
+type Handler = Callable[[AppRequest], Awaitable[object]]
 
 
 class WooError(Exception):
@@ -266,11 +265,11 @@ class AppRequest:
                 listed.add(name[:60])
                 self.ignore(f"The field {name[:60]} of {noun} was ignored.")
 
-    async def send(self, call: BoundCall[T]) -> T:
+    async def send[T](self, call: BoundCall[T]) -> T:
         """Send a public call with the app's rights."""
         return await self.shop.send_once(call)
 
-    async def ask_inventory(self, call: BoundCall[T]) -> T:
+    async def ask_inventory[T](self, call: BoundCall[T]) -> T:
         """Send an internal call, which must be safe to repeat, to the inventory."""
         return await send(self.inventory.call, call, resend=True)
 

@@ -6,15 +6,13 @@ from collections.abc import Callable
 from functools import cache
 from random import Random
 from types import SimpleNamespace
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from cartnet.base import versions
 from tests.released import LATEST, source
 from tests.released.logs.mixed_group import MixedGroup, released_module
 from tests.released.logs.recording import SetFirstVersion
 from tests.shop.log_fixture import START
-
-T = TypeVar("T")
 
 Action = Callable[[], object]
 
@@ -120,7 +118,7 @@ class Groups:
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
 
-    def pick(self, *values: T) -> T:
+    def pick[T](self, *values: T) -> T:
         return self.random.choice(values)
 
     def some(self, probability: float, **values: tuple[Any, ...]) -> dict[str, Any]:

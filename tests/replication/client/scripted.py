@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import Any, TypeVar, override
+from typing import Any, override
 
 from twisted.internet.defer import Deferred, ensureDeferred
 from twisted.internet.protocol import Factory, Protocol
@@ -18,8 +18,6 @@ from cartnet.replication.rpc.handshake import Handshake, HandshakeError, Identit
 from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.world import World
-
-T = TypeVar("T")
 
 CLUSTER = "demo"
 SECRETS = (b"a secret",)
@@ -206,7 +204,7 @@ class ScriptedGroup:
                 address = None if leader is None else self.members[leader].address
                 member.answer = partial(_redirect, address)
 
-    def run(
+    def run[T](
         self, work: Coroutine[Any, Any, T] | Deferred[T], seconds_max: float = 10.0
     ) -> T:
         """Advance time until ``work`` finishes, then return or raise its result."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
@@ -13,8 +13,6 @@ from cartnet.shop.search import updates
 from cartnet.shop.search.schema import Sql, read_state, write_state
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from tests.shop.search.memory_disk import INDEX_PATH, MemoryDisk
-
-T = TypeVar("T")
 
 
 def store(sql: Sql, items: Iterable[DescribedItem]) -> None:
@@ -30,7 +28,7 @@ class MemoryIndex:
         _result(self._index.open())
         _result(self._index.write(lambda sql: store(sql, items)))
 
-    def read(self, job: Callable[[Sql], T]) -> T:
+    def read[T](self, job: Callable[[Sql], T]) -> T:
         result: T = _result(self._index.read(job))
         return result
 

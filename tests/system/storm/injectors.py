@@ -8,7 +8,7 @@ import signal
 from collections.abc import Callable, Mapping, Set
 from contextlib import AbstractContextManager
 from random import Random
-from typing import Any, Final, TypeAlias, override
+from typing import Any, Final, override
 
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from tests.system.clusters import ProcessCluster
@@ -29,7 +29,7 @@ the proxy, which still accepts its connections, a dead peer looks slow too.
 DAMAGED_CONNECTION_SECONDS_MAX: Final = 10.0
 """A connection must close within this time after a damaged message."""
 
-ReplicaAction: TypeAlias = "Callable[[str], None]"
+type ReplicaAction = Callable[[str], None]
 """An action on the replica with the given name."""
 
 

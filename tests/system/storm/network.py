@@ -6,14 +6,14 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final, Protocol, TypeAlias
+from typing import Final, Protocol
 
 CLIENTS: Final = "clients"
 JUDGE: Final = "judge"
 OUTSIDE: Final = (CLIENTS, JUDGE)
 """The clients outside the cluster that connect to balancers."""
 
-Direction: TypeAlias = "tuple[str, str]"
+type Direction = tuple[str, str]
 """The names of a sender and a receiver, regardless of which opened the connection."""
 
 

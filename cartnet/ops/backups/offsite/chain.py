@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from functools import partial
 from tempfile import SpooledTemporaryFile
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -44,8 +44,6 @@ BUCKET_RETRY_SECONDS_MAX: Final = 5.0
 
 _PICTURES_AT_ONCE: Final = 4
 
-T = TypeVar("T")
-
 
 class RetryingBucket:
     """Uses a bucket from a thread, and repeats each request until it succeeds.
@@ -69,7 +67,7 @@ class RetryingBucket:
         self._environment = environment
         self._on_failure = on_failure
 
-    async def request(self, method: Callable[..., T], *args: object) -> T:
+    async def request[T](self, method: Callable[..., T], *args: object) -> T:
         """Call one of the bucket's methods."""
         backoff = Backoff(
             self._environment.random,

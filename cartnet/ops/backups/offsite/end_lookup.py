@@ -11,7 +11,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import takewhile
-from typing import Final, Literal, TypeAlias
+from typing import Final, Literal
 
 import msgspec
 
@@ -52,7 +52,7 @@ class BucketState(msgspec.Struct, frozen=True):
     lost: list[ChainEnd]
 
 
-Answer: TypeAlias = BucketState | Literal["empty"] | None
+type Answer = BucketState | Literal["empty"] | None
 """``empty`` if the bucket has no chain of the shop, or None if it cannot be read."""
 
 

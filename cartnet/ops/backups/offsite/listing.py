@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -30,8 +30,6 @@ complete. A longer overlap is taken to mean that two copies of the shop ran at o
 The overlap must show both in the hosts' timestamps and in the bucket's, because a
 host's clock may be wrong, and copying a bucket changes its timestamps.
 """
-
-T = TypeVar("T")
 
 
 def format_time(time: int) -> str:
@@ -126,7 +124,7 @@ class BucketReader:
         except UnreadableObject:
             return Origin()
 
-    def _decode(self, name: str, kind: type[T]) -> T:
+    def _decode[T](self, name: str, kind: type[T]) -> T:
         return msgspec.json.decode(self.read(name), type=kind)
 
     # --- Listing ---------------------------------------------------------------------

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from cartnet.ops.backups.offsite.bucket import Bucket
     from cartnet.ops.backups.offsite.listing import BucketReader
 
-    RoundCounter = Callable[[Bucket, str], int]
+type RoundCounter = Callable[[Bucket, str], int]
 
 SECOND_SERVER: Final = b"second server"
 """The record of a lost chain that a clone has written. Other records are empty."""

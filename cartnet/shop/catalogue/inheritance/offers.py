@@ -21,8 +21,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.succession import Product
 
-    _Successors = Mapping[Product, Sequence[Product]]
-    _Rewrite = Callable[[Sequence[Selection], _Successors], list[Selection]]
+type _Successors = Mapping[Product, Sequence[Product]]
+type _Rewrite = Callable[[Sequence[Selection], _Successors], list[Selection]]
 
 _TOO_LARGE: Final = stored_rejection(
     "too_large",

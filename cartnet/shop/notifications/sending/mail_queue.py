@@ -20,7 +20,7 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -72,7 +72,6 @@ if TYPE_CHECKING:
     from cartnet.shop.notifications.sending.mail import MailSubscriber
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
-T = TypeVar("T")
 
 PATIENCE_SECONDS: Final = 10.0
 """If sending a mail takes longer than this, it continues in the background, and the
@@ -306,7 +305,7 @@ class MailQueue:
             return notice
         return add_limit_warning(self._settings, notice)
 
-    async def _ask_shard(self, order: Order, call: BoundCall[T]) -> T | None:
+    async def _ask_shard[T](self, order: Order, call: BoundCall[T]) -> T | None:
         """Ask about an order. Return None if its shard is lost.
 
         :raises MailRejected: the shard did not respond.
@@ -428,10 +427,10 @@ class MailQueue:
     async def _propose(self, command: Command) -> CommandResult:
         return await self._retry_request(lambda: self._store.propose(command))
 
-    async def _read(self, query: Callable[[Tables], T]) -> T:
+    async def _read[T](self, query: Callable[[Tables], T]) -> T:
         return await self._retry_request(lambda: self._store.read(query))
 
-    async def _retry_request(self, request: Callable[[], Deferred[T]]) -> T:
+    async def _retry_request[T](self, request: Callable[[], Deferred[T]]) -> T:
         """Retry a request to the replicated store until it succeeds.
 
         Giving up could leave a delivery unrecorded, and the mail would then be sent
@@ -444,7 +443,7 @@ class MailQueue:
                 )
             await pause(self._clock, FEED_RETRY_SECONDS)
 
-    def _start(self, work: Coroutine[Deferred[Any], Any, T]) -> Deferred[T]:
+    def _start[T](self, work: Coroutine[Deferred[Any], Any, T]) -> Deferred[T]:
         """Run a task that :meth:`stop` cancels."""
         task = Deferred.fromCoroutine(work)
         self._tasks.append(task)

@@ -7,7 +7,7 @@ A shard runs its reads one after another, so none of them may examine all orders
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.shop.orders.contacts import fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
@@ -23,10 +23,10 @@ SLICE_ORDERS_MAX: Final = 1000
 SCANNED_ORDERS_MAX: Final = 4000
 """The most orders that one read tests in each scan."""
 
-Sql: TypeAlias = tuple[str, list[Any]]
+type Sql = tuple[str, list[Any]]
 """A piece of SQL, and its parameters."""
 
-SortKey: TypeAlias = tuple[int, int]
+type SortKey = tuple[int, int]
 """An order's ``placed_at`` and ``log_index``."""
 
 _BY_TERM: Final = (

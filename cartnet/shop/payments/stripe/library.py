@@ -9,7 +9,7 @@ from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
 from threading import Thread
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final
 
 import stripe
 from twisted.internet.defer import Deferred, fail
@@ -40,7 +40,6 @@ if TYPE_CHECKING:
         StripeRefund,
     )
 
-T = TypeVar("T")
 
 STRIPE_TIMEOUT_SECONDS: Final = 10
 """The longest wait for Stripe to accept a connection, or to send a response."""
@@ -252,7 +251,7 @@ class StripeLibrary:
             ) from None
         return event
 
-    def _request(self, permission: str, request: Callable[[], T]) -> Deferred[T]:
+    def _request[T](self, permission: str, request: Callable[[], T]) -> Deferred[T]:
         """Run a request to Stripe in a thread.
 
         :param permission: The permission that a restricted API key needs for it.
@@ -264,7 +263,7 @@ class StripeLibrary:
             return fail(StripeUnavailableError(_NO_RESPONSE))
         return Deferred.fromCoroutine(self._run(permission, request))
 
-    async def _run(self, permission: str, request: Callable[[], T]) -> T:
+    async def _run[T](self, permission: str, request: Callable[[], T]) -> T:
         try:
             result = await deferToThreadPool(self._reactor, self._threads, request)
         except (stripe.InvalidRequestError, stripe.CardError) as error:

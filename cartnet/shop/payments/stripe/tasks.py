@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.arguments import NoArguments
 
-    TaskRow = PaymentSessionRow | RefundRow | PaymentRow
+type TaskRow = PaymentSessionRow | RefundRow | PaymentRow
 
 TASKS_PER_PAGE: Final = 200
 

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from cartnet.ops.output import Progress
     from cartnet.replication.client.group import GroupClient
 
-    Replies = Mapping[str, Status | NoAnswer]
+type Replies = Mapping[str, Status | NoAnswer]
 
 RECOVER_SURVEY_SECONDS_MAX: Final = 60
 """The time for which ``cartnet recover`` asks voters that could be a majority."""

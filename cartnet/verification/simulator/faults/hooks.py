@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
 class Hooks:
@@ -13,7 +11,7 @@ class Hooks:
     def __init__(self) -> None:
         self._added: list[tuple[dict[Any, None], Any]] = []
 
-    def add(self, hooks: dict[T, None], hook: T) -> None:
+    def add[T](self, hooks: dict[T, None], hook: T) -> None:
         """Add ``hook`` to the hook set of a disk or host."""
         hooks[hook] = None
         self._added.append((hooks, hook))
