@@ -6,6 +6,7 @@ Read in this order::
     versions.py        the format versions of files, tables and messages
     limits.py          size and time limits that several modules share
     environment.py     interfaces to the clock, randomness, network, disk and threads
+    dbapi.py           the part of Python's database API that cartnet uses
     stripe_api.py      the part of Stripe's API that the shop uses
     resources.py       finds the files that ship with the package
     manual.py          lets messages refer to the manual

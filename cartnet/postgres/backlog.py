@@ -25,7 +25,7 @@ from cartnet.shop.discounts.tables import DiscountRow
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.postgres.transaction import Transaction
     from cartnet.replication.objects.rows import ObjectChanges
 

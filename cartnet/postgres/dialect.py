@@ -13,7 +13,7 @@ from cartnet.shop.assembly.machines import TABLES
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-    from cartnet.base.environment import Cursor as AnyCursor
+    from cartnet.base.dbapi import Cursor as AnyCursor
     from cartnet.postgres.transaction import Transaction
 
 _TABLE: Final = re.compile(r"\b(FROM|INTO|JOIN|UPDATE) (?!SET\b|unnest\b)(\w+)")

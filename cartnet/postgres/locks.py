@@ -67,7 +67,7 @@ from cartnet.shop.tax_table.tables import TaxTableRow
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.postgres.objects import TransactionObjects
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.checkout.commands import Restock

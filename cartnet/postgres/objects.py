@@ -22,7 +22,7 @@ from cartnet.shop.orders.tables import (
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.postgres import backlog
     from cartnet.postgres.dialect import GroupCursor
     from cartnet.replication.objects.layout import Layout, Table

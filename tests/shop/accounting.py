@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cartnet.base.environment import Cursor
+from cartnet.base.dbapi import Cursor
 
 
 def _units(table: str, condition: str = "TRUE") -> str:

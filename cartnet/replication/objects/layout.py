@@ -28,7 +28,7 @@ from cartnet.base import versions
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
 
 
 Row = tuple[Any, ...]

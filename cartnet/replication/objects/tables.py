@@ -19,7 +19,7 @@ from cartnet.replication.objects.rows import ObjectChanges, table_diffs
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Sequence
 
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
 
 STATEMENT_ROWS: Final = (128, 16, 4, 1)
 """The batch sizes, in rows, of the statements that flush objects. The largest that fits

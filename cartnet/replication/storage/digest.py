@@ -23,7 +23,7 @@ from cartnet.replication.storage.schema import machine_tables
 from cartnet.replication.storage.table_scan import chunks
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.objects.layout import Row
     from cartnet.replication.objects.tables import Tables
 

@@ -17,7 +17,7 @@ from cartnet.replication.storage.apply import migrate
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.raft.messages import ClusterConfiguration
     from cartnet.replication.storage.transaction import WriterState
 

@@ -23,7 +23,7 @@ import msgspec
 from cartnet.replication.raft.messages import Entry, HardState
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
 
 NULL_COMMAND: Final = b"null"
 """The command of a no-op entry, which is not passed to the state machine."""

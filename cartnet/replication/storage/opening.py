@@ -18,7 +18,7 @@ from cartnet.replication.storage.set_aside import Recovery
 from cartnet.replication.storage.transaction import WriterState
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.raft.messages import (
         ClusterConfiguration,
         Entry,

@@ -21,7 +21,7 @@ from cartnet.replication.raft.messages import ClusterConfiguration, Incarnation
 from cartnet.replication.storage.journal import Damaged, checksum
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.cluster.topology import Group
 
 FORMAT_WITHOUT_CHECKSUMS: Final = "1"

@@ -26,7 +26,7 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.set_aside import Recovery
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.objects.machine import Machine
 
 RECOVERY_TERMS: Final = 2**20

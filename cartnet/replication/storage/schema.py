@@ -20,7 +20,7 @@ from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
 
 OWN_TABLES: Final = frozenset(
     {"meta", "log", "log_base", "hard_state", "incoming", "digest", "digests"}

@@ -29,7 +29,7 @@ from cartnet.replication.storage import journal, owner, schema
 from cartnet.replication.storage.table_scan import chunks
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.raft.messages import ClusterConfiguration
 
 SNAPSHOT_PART_BYTES_MAX: Final = 256 * 1024

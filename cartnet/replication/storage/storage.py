@@ -46,7 +46,8 @@ from cartnet.replication.storage.transaction import (
 from cartnet.replication.storage.workers import StorageClosedError, Workers
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor, Disk
+    from cartnet.base.dbapi import Cursor
+    from cartnet.base.environment import Disk
     from cartnet.replication.objects.machine import Machine, ReadAhead
     from cartnet.replication.raft.messages import ClusterConfiguration, Entry
 

@@ -29,7 +29,7 @@ from cartnet.replication.storage import apply as applying
 from cartnet.replication.storage import digest, journal, owner, schema
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Connection, Cursor
+    from cartnet.base.dbapi import Connection, Cursor
     from cartnet.replication.objects.machine import CommandResult, Machine
     from cartnet.replication.objects.rows import ObjectChanges
     from cartnet.replication.raft.messages import Entry, HardState, Incarnation

@@ -22,7 +22,8 @@ from cartnet.replication.storage.transaction import (
 )
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor, Disk, Worker
+    from cartnet.base.dbapi import Cursor
+    from cartnet.base.environment import Disk, Worker
     from cartnet.replication.raft.messages import Entry
     from cartnet.replication.storage.lock import FileLock
 

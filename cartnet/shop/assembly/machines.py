@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     import msgspec
 
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.cluster.topology import Kind
     from cartnet.replication.objects.machine import CommandResult, ReadAhead
     from cartnet.replication.objects.tables import Tables

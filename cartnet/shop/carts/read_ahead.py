@@ -15,7 +15,7 @@ from cartnet.shop.machines import idempotency
 from cartnet.shop.sessions.tables import SessionRow
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.objects.machine import ReadAhead
     from cartnet.replication.objects.tables import Tables
 

@@ -24,7 +24,7 @@ from cartnet.shop.catalogue import view
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
 
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.objects.tables import Tables
 
 LEDGER_STEP_ROWS: Final = 10_000

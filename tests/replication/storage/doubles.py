@@ -21,7 +21,8 @@ from cartnet.replication.storage.storage import Owner, Storage
 from cartnet.shop.accounts.results import ShardAssigned
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor, Disk
+    from cartnet.base.dbapi import Cursor
+    from cartnet.base.environment import Disk
     from cartnet.replication.objects.machine import CommandResult, Machine
 
 # Use the product's SQLite library, because two libraries do not share locks.

@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet import __version__
 from cartnet.base import versions
-from cartnet.base.environment import Cursor
+from cartnet.base.dbapi import Cursor
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.layout import TABLES

@@ -41,7 +41,7 @@ from tests.replication.storage.doubles import (
 )
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Cursor
+    from cartnet.base.dbapi import Cursor
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
 

@@ -25,7 +25,10 @@ from cartnet.verification.simulator.checks.import_model import ImportModel
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.offers_model import OffersModel
 from cartnet.verification.simulator.checks.order_changes import stock as swap_rules
-from cartnet.verification.simulator.checks.order_changes.stock import StockSwapModel
+from cartnet.verification.simulator.checks.order_changes.stock import (
+    OrderKey,
+    StockSwapModel,
+)
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.simulator.visit_model import VisitModel
 from cartnet.verification.workload import scope
@@ -49,9 +52,6 @@ INITIAL_TABLE: Final = {
 """The price and stock of each item in a new inventory."""
 
 DAY_SECONDS: Final = 24 * 3600
-
-OrderKey = tuple[str, int]
-"""The id of an order's shard, and the log index of its checkout."""
 
 _STAFF_FIELDS: Final = ("prices", "shipping_price", "paid", "handed_over")
 """The first elements of the array that holds the terms of a staff order."""

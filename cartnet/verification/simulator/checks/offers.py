@@ -43,9 +43,9 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.checks.effect_times import EffectTimes
     from cartnet.verification.simulator.checks.inventory_model import (
         InventoryModel,
-        OrderKey,
         PricedCheckout,
     )
+    from cartnet.verification.simulator.checks.order_changes.stock import OrderKey
     from cartnet.verification.simulator.cluster import SimulatedCluster
     from cartnet.verification.workload.findings import Tally
     from cartnet.verification.workload.history import OperationHistory

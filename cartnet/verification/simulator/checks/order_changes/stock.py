@@ -12,10 +12,10 @@ from cartnet.verification.simulator.checks.order_changes.model import (
 
 if TYPE_CHECKING:
     from cartnet.verification.price_model import Json
-    from cartnet.verification.simulator.checks.inventory_model import (
-        InventoryModel,
-        OrderKey,
-    )
+    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+
+type OrderKey = tuple[str, int]
+"""The id of an order's shard, and the log index of its checkout."""
 
 _DIFFERENCES: Final = frozenset({"price_differs", "tax_differs", "shipping_differs"})
 
