@@ -1,7 +1,5 @@
 """Build steps that pyproject.toml cannot express. The metadata is all there."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from pathlib import Path

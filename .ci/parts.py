@@ -3,8 +3,6 @@
 Paths are matched with ``fnmatch``, in which ``*`` also matches a slash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from fnmatch import fnmatch

@@ -28,8 +28,6 @@ start, the exit status is 1.
   ``twistd -n --pidfile=s1r0.pid cartnet --replica s1r0``.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import re
@@ -37,7 +35,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, NoReturn, override
+from typing import NoReturn, override
 
 from twisted.application.service import IService, MultiService
 from twisted.python import usage
@@ -50,15 +48,11 @@ from cartnet.base.logs.terminal import (
     print_error,
 )
 from cartnet.config.cli_options import CliOptions
-from cartnet.config.configuration import JOINING, load
-from cartnet.config.placement import make_plan
+from cartnet.config.configuration import JOINING, Configuration, load
+from cartnet.config.placement import ProcessPlan, make_plan
 from cartnet.config.sections import ConfigurationError
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.rpc.resolver import find_local_hosts
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.cluster.topology import Group
 
 
 class Options(usage.Options):

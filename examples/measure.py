@@ -10,8 +10,6 @@ them afterwards. Each acknowledged add has been synced to disk by a majority of 
 processes.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -11,8 +11,6 @@ third of the run. The exit status is 0 only if every watcher ends up with the cu
 inventory.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import platform

@@ -1,7 +1,5 @@
 """Compiles the code of an earlier release once for all test runs in a checkout."""
 
-from __future__ import annotations
-
 import compileall
 import fcntl
 import marshal

@@ -1,7 +1,5 @@
 """Fixtures for all tests, including the setup that trial's TestCases expect."""
 
-from __future__ import annotations
-
 import fcntl
 import gc
 import os

@@ -1,7 +1,5 @@
 """In-memory SQLite databases for tests."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

@@ -4,8 +4,6 @@ They are Raft, the state machines, and every module of the shop that a state mac
 imports, directly or not. Tests can reach all of this code without sockets or a clock.
 """
 
-from __future__ import annotations
-
 from importlib.util import find_spec
 
 import grimp

@@ -1,7 +1,5 @@
 """The pytest plugin that lets ``.ci/full --resume`` go on where a run has failed."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from pathlib import Path
 

@@ -5,8 +5,6 @@ pass outlive an edit that breaks the test. The plugin sees only the files that p
 own process opens.
 """
 
-from __future__ import annotations
-
 import os
 import runpy
 import sys

@@ -7,11 +7,10 @@ invoices in ``test_invoice_texts.py``, refunds in ``test_invoices.py``, and plac
 images and the symbols of all currencies in ``test_server_pages.py``.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable
 from functools import cache
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
@@ -40,9 +39,6 @@ from cartnet.web.pages.prices import list_price_note
 from cartnet.web.pages.static_files import StaticFiles
 from cartnet.web.pages.templates import Templates
 from cartnet.web.pages.urls import item_url
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
 
 
 class Rule(NamedTuple):

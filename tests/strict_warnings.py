@@ -9,8 +9,6 @@ With ``--strict-warnings`` every warning is an error, apart from those that
 user.
 """
 
-from __future__ import annotations
-
 import os
 
 import pytest

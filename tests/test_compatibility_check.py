@@ -1,7 +1,5 @@
 """The check for features that Safari 16.0 lacks (``.ci/compatibility``)."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

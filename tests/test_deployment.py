@@ -1,7 +1,5 @@
 """Tests for the pinned dependencies and the deployment files' privileges."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from importlib.metadata import requires, version

@@ -1,7 +1,5 @@
 """The manual's pages stay short, the console serves them, and every link works."""
 
-from __future__ import annotations
-
 import ast
 import re
 from dataclasses import replace

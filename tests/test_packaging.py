@@ -1,7 +1,5 @@
 """Tests that the package installs correctly and that twistd finds its plugin."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from importlib.metadata import metadata, version

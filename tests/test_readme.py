@@ -1,7 +1,5 @@
 """Tests that the commands, requests and links in the documentation are valid."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from pathlib import Path

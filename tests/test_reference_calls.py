@@ -1,7 +1,5 @@
 """Checks the reference's pages of calls. ``CARTNET_REWRITE=1`` rewrites them."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.docstrings import describe_fields

@@ -1,7 +1,5 @@
 """The causes of ``conflict`` in the reference agree with the code."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.machines.commands import KeyedCommand

@@ -1,7 +1,5 @@
 """The reference's examples show what the sample shop responds."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.reference import compare_or_rewrite, examples

@@ -1,7 +1,5 @@
 """The reference explains every column that the code reads or writes, and no other."""
 
-from __future__ import annotations
-
 import inspect
 import json
 import re

@@ -1,7 +1,5 @@
 """The settings' labels in the reference are those of the operator's page."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The reference's index of routes is current, and leaves none out."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """The reference's pages on running a shop are current, and leave nothing out."""
 
-from __future__ import annotations
-
 import re
 from types import ModuleType
 

@@ -1,7 +1,5 @@
 """A folder of scripts imports only the folders below it, even for types."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

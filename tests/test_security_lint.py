@@ -1,7 +1,5 @@
 """The lint rules on which the security policy relies stay enabled."""
 
-from __future__ import annotations
-
 import tomllib
 
 import pytest

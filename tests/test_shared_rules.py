@@ -1,7 +1,5 @@
 """The server's side of the rules that the scripts implement too."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.i18n import use_language

@@ -1,7 +1,5 @@
 """Checks that lists which are defined in two places agree with each other."""
 
-from __future__ import annotations
-
 import re
 from typing import get_args
 

@@ -1,7 +1,5 @@
 """Tests for the command line of ``twistd cartnet``."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -14,8 +14,6 @@ path run whatever their tier, unless ``--tier`` is given too.
 Below the full tier, randomised tests run only a fifth of their cases.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

@@ -1,12 +1,8 @@
 """Integer arithmetic for amounts and percentages."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
+from typing import Final
 
 _PERCENT_DECIMALS: Final = 4
 _ONE_PER_CENT: Final = 10_000

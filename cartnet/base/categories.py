@@ -1,7 +1,5 @@
 """The paths of nested categories, such as "Garden > Chairs"."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import Final

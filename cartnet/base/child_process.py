@@ -1,18 +1,14 @@
 """Runs risky work in a Python child process, with limits on its time and memory."""
 
-from __future__ import annotations
-
 import os
 import pickle
 import resource
 import signal
 import subprocess
 import sys
+from collections.abc import Callable
 from contextlib import suppress
-from typing import IO, TYPE_CHECKING, Any, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
+from typing import IO, Any, Final
 
 _IMPORT_PATH: Final = os.pathsep.join(map(os.path.abspath, sys.path))
 

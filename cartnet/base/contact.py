@@ -5,8 +5,6 @@ it a validated type in :class:`cartnet.shop.checkout.calls.ContactArgs`. The set
 ``ask``, the checkout form, the pages, the mails and the export then include it.
 """
 
-from __future__ import annotations
-
 from dataclasses import KW_ONLY, dataclass
 from typing import Annotated, Final, get_type_hints
 

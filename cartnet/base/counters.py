@@ -1,11 +1,6 @@
 """A helper for counters of things that come and go, such as connections."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from collections import Counter
+from collections import Counter
 
 
 def decrement[K](counter: Counter[K], key: K) -> None:

@@ -5,8 +5,6 @@ or divides every price. The tables here are therefore fixed, and do not come fro
 library that an update could change.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 DECIMALS_MAX: Final = 4

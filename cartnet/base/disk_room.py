@@ -1,7 +1,5 @@
 """Refuses a large copy that does not fit on its disk, before it fills that disk."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from pathlib import Path

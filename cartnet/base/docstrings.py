@@ -1,13 +1,10 @@
 """Reads docstrings as Markdown, for the OpenAPI document and the manual's reference."""
 
-from __future__ import annotations
-
 import inspect
 import re
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    import msgspec
+import msgspec
 
 _IVAR: Final = re.compile(r"^:ivar (\w+):(.*(?:\n +.+)*)", re.MULTILINE)
 _ROLE: Final = re.compile(r":\w+:`(?:~[\w.]+\.)?([^`]+)`")

@@ -5,23 +5,20 @@ and the simulator supplies its own. No other module accesses a clock, a random n
 generator or a socket directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import (
-        IReactorTime,
-        IStreamClientEndpoint,
-        IStreamServerEndpoint,
-    )
+from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import (
+    IReactorTime,
+    IStreamClientEndpoint,
+    IStreamServerEndpoint,
+)
 
-    from cartnet.base.stripe_api import StripeApi
+from cartnet.base.stripe_api import StripeApi
 
 
 class Worker(Protocol):

@@ -1,7 +1,5 @@
 """The error codes of every interface, and the exception that carries one."""
 
-from __future__ import annotations
-
 from typing import Any, Final, Literal, get_args, override
 
 Code = Literal[

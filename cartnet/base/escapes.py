@@ -1,7 +1,5 @@
 """Makes untrusted input safe to include in a message or a log line."""
 
-from __future__ import annotations
-
 import json
 
 from cartnet.base.limits import QUOTED_CHARACTERS_MAX

@@ -1,7 +1,5 @@
 """Shortens a text for a summary, such as a search engine's result."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

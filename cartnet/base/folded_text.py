@@ -1,7 +1,5 @@
 """Folds text, so that comparisons ignore case and accents."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

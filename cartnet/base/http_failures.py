@@ -1,7 +1,5 @@
 """Reads why an outgoing HTTP request failed, and when to try it again."""
 
-from __future__ import annotations
-
 from datetime import UTC
 from email.utils import parsedate_to_datetime
 

@@ -7,26 +7,21 @@ Babel's extractor finds a message only where it is a string literal passed direc
         _("Order %(number)s") % {"number": number}
 """
 
-from __future__ import annotations
-
 import html
 import re
 import unicodedata
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
+from datetime import date, datetime
 from decimal import Decimal
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from babel import Locale, UnknownLocaleError, dates, numbers
 
+from cartnet.base.currencies import Currency
 from cartnet.base.translations import CONTEXT_SEPARATOR, catalogue_for
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-    from datetime import date, datetime
-
-    from cartnet.base.currencies import Currency
 
 _language: Final = ContextVar("language", default="en")
 

@@ -7,8 +7,6 @@ limits that users can reach.
 A name gives the unit, and ends in ``_MAX`` or ``_MIN`` if the value is a bound.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 # --- Requests -------------------------------------------------------------------------

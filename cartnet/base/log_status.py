@@ -1,7 +1,5 @@
 """The part of a process's status that is about its logs."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -1,7 +1,5 @@
 """Lets messages refer to the manual."""
 
-from __future__ import annotations
-
 
 def cite_manual(page: str, heading: str | None = None) -> str:
     """Return the words with which a message names a page, such as ``operator/repair``.

@@ -1,7 +1,5 @@
 """Encodes item ids and category names as segments of a page's path."""
 
-from __future__ import annotations
-
 from typing import Final
 from urllib.parse import quote, unquote
 

@@ -6,8 +6,6 @@ check is made on the IP address of each connection, so neither a redirect nor a 
 that resolves differently the second time gets past it.
 """
 
-from __future__ import annotations
-
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 from typing import Any, Final
 

@@ -8,20 +8,14 @@ the process wakes, although they are about to succeed.
 
 # ruff: noqa: N802, A002 - the names are those of Twisted's interfaces.
 
-from __future__ import annotations
-
 import math
 from collections import deque
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Sequence
+from typing import Final
 
 from twisted.internet.base import DelayedCall
-from twisted.internet.interfaces import IReactorTime
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 from zope.interface import implementer
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from twisted.internet.interfaces import IDelayedCall
 
 STALL_EXCUSED_SECONDS_MAX: Final = 10.0
 """Stalls of the server's process extend a call's deadline by at most this long."""

@@ -1,7 +1,5 @@
 """Locates the data files that ship with cartnet."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 

@@ -3,8 +3,6 @@
 The results are stored in shops, so they must never change.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Final
 

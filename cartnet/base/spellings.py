@@ -3,16 +3,12 @@
 The result is only a suggestion for the owner. Nothing is merged because of it.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable, Iterable
 from fractions import Fraction
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.folded_text import fold_option
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
 
 MERGED_SPELLINGS_MAX: Final = 10
 """The most spellings that can be merged into one filter, or into one of its values."""

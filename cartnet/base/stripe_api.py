@@ -1,17 +1,12 @@
 """The part of Stripe's API that the shop uses. Amounts are in Stripe's minor units."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Literal, Protocol
+from collections.abc import Sequence
+from typing import Literal, Protocol
 
 import msgspec
+lazy from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from twisted.internet.defer import Deferred
 
 
 class StripeRefusedError(Exception):

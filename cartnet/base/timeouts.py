@@ -1,9 +1,9 @@
 """Helpers for Deferreds: timeouts and sleeps on an injected clock, and concurrency."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Coroutine, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Any, override
+from random import Random
+from typing import Any, override
 
 from twisted.internet.defer import (
     CancelledError,
@@ -12,15 +12,10 @@ from twisted.internet.defer import (
     FirstError,
     gatherResults,
 )
+from twisted.internet.interfaces import IReactorTime
 from twisted.python.failure import Failure
 
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable
-    from random import Random
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.errors import ApiError
+from cartnet.base.errors import ApiError
 
 
 def with_timeout[T](

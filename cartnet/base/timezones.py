@@ -4,8 +4,6 @@ Besides the names of the IANA database, :class:`ZoneInfo` accepts the name of an
 file in the system's folder of time zones. Browsers do not know those.
 """
 
-from __future__ import annotations
-
 from typing import Final
 from zoneinfo import ZoneInfo
 

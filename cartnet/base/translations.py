@@ -5,21 +5,18 @@ override the built-in ones message by message. In the same way, a regional file 
 ``de-CH.po`` overrides the language's general file.
 """
 
-from __future__ import annotations
-
 import gettext
 import io
 import re
 from collections.abc import Callable, Sequence
 from functools import lru_cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+
+lazy from babel import Locale
+lazy from babel.messages.catalog import Catalog
 
 from cartnet.base.resources import resource
-
-if TYPE_CHECKING:
-    from babel import Locale
-    from babel.messages.catalog import Catalog
 
 BUILT_IN: Final = resource("web_console") / "locales"
 CONTEXT_SEPARATOR: Final = "\x04"

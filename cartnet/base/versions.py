@@ -9,8 +9,6 @@ Other code that must wait for a rolling upgrade asks a :class:`Capability` decla
 here, which is deleted a release later.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 FIRST: Final = 2

@@ -1,18 +1,13 @@
 """Runs functions in a child process that is started on demand, one call at a time."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred, DeferredLock
+from twisted.internet.interfaces import IDelayedCall
 
 from cartnet.base.child_process import ChildExited, ChildProcess
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall
-
-    from cartnet.base.environment import Environment
+lazy from cartnet.base.environment import Environment
 
 IDLE_SECONDS: Final = 20.0
 """The child process ends after this long without work, to free its memory."""

@@ -1,10 +1,9 @@
 """The ``[backup]`` section: scheduled backups in a folder, and off-site backups."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 from cartnet.config.sections import Section
 from cartnet.config.settings import (
@@ -19,9 +18,6 @@ from cartnet.config.settings import (
     parse_fields,
     parse_inherited,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 VARIABLES: Final = {
     "access_key": "CARTNET_BACKUP_ACCESS_KEY",

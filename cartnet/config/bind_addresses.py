@@ -1,15 +1,11 @@
 """The ``[cluster] listen`` setting, for replicas in containers or behind NAT."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from ipaddress import ip_address
-from typing import TYPE_CHECKING, override
+from typing import override
 
+from cartnet.config.sections import Section
 from cartnet.replication.cluster.address import split
-
-if TYPE_CHECKING:
-    from cartnet.config.sections import Section
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,5 @@
 """The command-line options, before they are checked against the configuration."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, NoReturn

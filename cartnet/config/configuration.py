@@ -6,15 +6,14 @@ The fields of the dataclasses below declare the settings and their defaults (see
 error.
 """
 
-from __future__ import annotations
-
 import hmac
 import os
 import re
+from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_network
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Final, Literal, cast
+from typing import Annotated, Any, Final, Literal, cast
 
 from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MAX,
@@ -81,9 +80,6 @@ from cartnet.config.shop import ShopConfig, parse_shop
 from cartnet.config.stripe import StripeConfig, parse_stripe
 from cartnet.replication.cluster.tls_settings import TlsSettings
 from cartnet.replication.cluster.topology import Topology
-
-if TYPE_CHECKING:
-    from collections.abc import Container, Iterable, Mapping
 
 CONFIGURATION_BYTES_MAX: Final = 1024 * 1024
 """The largest configuration file."""

@@ -4,17 +4,13 @@ An owner who runs the demo can therefore start a ``cartnet.ini`` with just the s
 that they need, such as ``[mail]``.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 from cartnet.base.resources import resource
 from cartnet.config.groups import is_group_section
 from cartnet.config.sections import UNSET, ConfigurationError, Section, read_ini
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 FILE_NAME: Final = "cartnet.ini"
 """The name of the default configuration file, and of the packaged demo."""

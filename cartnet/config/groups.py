@@ -14,12 +14,11 @@ another shard, use the admin command ``add-shard``.
     odd number is best, because four replicas survive no more failures than three.
 """
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
-from cartnet.config.sections import ConfigurationError
+from cartnet.config.sections import ConfigurationError, Section
 from cartnet.replication.cluster.topology import (
     BALANCERS,
     INVENTORY,
@@ -29,11 +28,6 @@ from cartnet.replication.cluster.topology import (
     group_of_addresses,
     shard_order,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.config.sections import Section
 
 GROUP_KEYS: Final = ("replicas",)
 

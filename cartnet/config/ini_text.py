@@ -1,7 +1,5 @@
 """Decodes configuration files and detects common typing mistakes."""
 
-from __future__ import annotations
-
 import codecs
 import re
 import unicodedata

@@ -1,15 +1,11 @@
 """Checks that configured ports are distinct, and that exposed ports are protected."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.config.sections import ConfigurationError
 from cartnet.replication.cluster.address import is_loopback, normalise_address, split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
+lazy from cartnet.config.configuration import Configuration
 
 _NEEDS_SECRET: Final = (
     "but the cluster has no secret. Set [cluster] secret to a long random string, the"

@@ -1,11 +1,10 @@
 """The ``[webhook:NAME]``, ``[mail]`` and ``[alerts]`` sections."""
 
-from __future__ import annotations
-
 import base64
 import re
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Annotated, Final, Literal
+from typing import Annotated, Final, Literal
 
 from cartnet.config.sections import SECRET_PLACEHOLDER, Section
 from cartnet.config.settings import (
@@ -18,9 +17,6 @@ from cartnet.config.settings import (
     parse_fields,
 )
 from cartnet.replication.cluster.address import PORT_MAX, is_loopback
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 WEBHOOK_SECRET_BYTES_MIN: Final = 24
 """The shortest webhook signing secret, after Base64 decoding."""

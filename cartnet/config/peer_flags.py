@@ -6,8 +6,6 @@ its peers. Members are numbered in the lexical order of their addresses, so all
 processes agree on the names.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from cartnet.config.cli_options import KINDS, CliOptions, reject_option

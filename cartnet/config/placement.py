@@ -1,7 +1,5 @@
 """Decides what one process runs, from its options and the configuration."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,14 +1,8 @@
 """Prints the effective configuration as an equivalent ini file."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from cartnet.config.configuration import Configuration
 from cartnet.config.notifications import PREFIX, Alerts
 from cartnet.config.settings import format_fields
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
 
 
 def to_ini(configuration: Configuration) -> str:

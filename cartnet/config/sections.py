@@ -13,8 +13,6 @@ UTF-8, or in UTF-16 with a byte order mark. A comment is a whole line that start
         3000 Bern
 """
 
-from __future__ import annotations
-
 import configparser
 import re
 import sys

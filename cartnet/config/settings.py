@@ -7,8 +7,6 @@ This line gives a setting its key, type, validation, default and printed form::
 The list of valid keys, the parser and ``cartnet config`` are all derived from it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace

@@ -15,8 +15,6 @@ restart, or save the settings. If you save through the API, give every setting t
 differs: an omitted one is copied from the file of the host that receives the call.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,9 +1,8 @@
 """The ``[stripe]`` section: the account that takes card payments."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 from cartnet.config.sections import Section
 from cartnet.config.settings import (
@@ -13,9 +12,6 @@ from cartnet.config.settings import (
     parse_fields,
     parse_inherited,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 VARIABLES: Final = {
     "secret_key": "STRIPE_SECRET_KEY",

@@ -5,12 +5,10 @@ if that suffices, and otherwise as an import job. Both kinds are atomic. The uni
 the file adds to the stock follow in one further call, when their items exist.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from itertools import count
 from typing import (
-    TYPE_CHECKING,
     Any,
     Concatenate,
     Final,
@@ -28,6 +26,8 @@ from cartnet.importer.plan.comparison import Query, Summary
 from cartnet.importer.plan.delivery import Additions
 from cartnet.importer.plan.home_rates import HomeRates
 from cartnet.importer.plan.import_plan import ImportPlan
+from cartnet.importer.plan.report import Report
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue.calls import (
     ADD_IMPORT_ITEMS,
@@ -48,13 +48,6 @@ from cartnet.shop.catalogue.results import DescribedItems, Imported
 from cartnet.shop.discounts.calls import LIST_DISCOUNTS
 from cartnet.shop.sales.calls import LIST_SALES
 from cartnet.shop.settings.entries import ShippingMethod
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from cartnet.importer.plan.report import Report
-    from cartnet.shop.api.call import BoundCall
-
 
 IMPORT_WINDOW_PARTS: Final = 2
 """The most parts of an import in flight. A shopper's checkout may wait behind them."""

@@ -1,9 +1,8 @@
 """Exports the catalogue as a CSV file that can be imported again without loss."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from datetime import datetime
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import format_amount
@@ -16,13 +15,8 @@ from cartnet.importer.products.edits import make_digest
 from cartnet.importer.products.options import format_options
 from cartnet.importer.products.prices.sale_dates import format_sale
 from cartnet.importer.rows.text import escape_cell
-from cartnet.shop.catalogue.results import DescribedItem
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.catalogue.details import TextField
-    from cartnet.shop.catalogue.results import DescribedItems
+from cartnet.shop.catalogue.details import TextField
+from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 
 _BYTE_ORDER_MARK: Final = "\ufeff"
 """Spreadsheet programs need a byte order mark to recognise UTF-8."""

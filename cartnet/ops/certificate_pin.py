@@ -1,7 +1,5 @@
 """Certificate pinning for connections to an ``ssl:`` endpoint."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 

@@ -1,7 +1,5 @@
 """``cartnet ctl COMMAND``: sends one command to the admin port."""
 
-from __future__ import annotations
-
 import re
 import socket
 from collections.abc import Sequence

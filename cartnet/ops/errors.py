@@ -1,7 +1,5 @@
 """The error and exit statuses shared by the command-line tools."""
 
-from __future__ import annotations
-
 from typing import Final
 
 CANNOT_CHECK: Final = 2

@@ -1,25 +1,19 @@
 """The credentials with which commands log in as the operator."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 from urllib.parse import urlsplit
 
 from cartnet.base.errors import ApiError
+from cartnet.config.configuration import Configuration
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import normalise_address
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import INVENTORY
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-
 
 _API_TOKEN: Final = re.compile(rf"{INVENTORY}\.[A-Za-z0-9_-]{{43}}")
 

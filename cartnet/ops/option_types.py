@@ -1,7 +1,5 @@
 """Argparse types for numbers and times."""
 
-from __future__ import annotations
-
 import argparse
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Helpers for the lines that commands print."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 Progress = Callable[[str], object]

@@ -10,27 +10,22 @@ shop until the database answers, and then exits. A rehearsal hides payment links
 browsers still load the pictures that items link to.
 """
 
-from __future__ import annotations
-
 import importlib
 import os
 import re
+from collections.abc import Iterable
 from contextlib import closing
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
+from cartnet.config.configuration import Configuration
 from cartnet.config.sections import ConfigurationError
 from cartnet.replication.cluster.topology import SHARD_NAME
 from cartnet.replication.storage import owner
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import make_folder
 from cartnet.replication.storage.journal import Damaged
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
 
 MARKER: Final = "rehearsal"
 ID_BYTES: Final = 8

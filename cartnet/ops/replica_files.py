@@ -1,21 +1,16 @@
 """Finds, opens and copies the replicas' database files in the data folder."""
 
-from __future__ import annotations
-
 import importlib
 import os
 from contextlib import closing
-from typing import TYPE_CHECKING, Any, Final
+from pathlib import Path
+from typing import Any, Final
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import normalise_address, split
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage.database import choose_library
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
 
 BUSY_SECONDS_MAX: Final = 2.0
 

@@ -8,26 +8,21 @@ a revision, and counts their uses of unlimited discount codes. A crash between t
 transactions only delays the drain.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.base.dbapi import Cursor
 from cartnet.postgres.backlog_queries import ITEMS_IN_BACKLOG, REVISION, SHARE_REVISION
 from cartnet.postgres.server_state import IS_CHECKED
 from cartnet.replication.cluster.topology import INVENTORY
+from cartnet.replication.objects.rows import ObjectChanges
 from cartnet.shop.catalogue.tables import MERGED_REVISION, ImportedItemRow, ItemRow
 from cartnet.shop.catalogue.view import is_shown
 from cartnet.shop.discounts.tables import DiscountRow
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.base.dbapi import Cursor
-    from cartnet.postgres.transaction import Transaction
-    from cartnet.replication.objects.rows import ObjectChanges
+lazy from cartnet.postgres.transaction import Transaction
 
 _IT: Final = f'"{INVENTORY}"'
 

@@ -11,8 +11,6 @@ so the catalogue's revision does not change. These revisions go into the table
 store their revisions there too.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.cluster.topology import INVENTORY

@@ -1,12 +1,9 @@
 """Finds the database connections that may keep the shop from writing."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from cartnet.postgres.connection import DatabaseConnection
-    from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.cluster.topology import Topology
+lazy from cartnet.postgres.connection import DatabaseConnection
 
 # pg_blocking_pids() would name them only while a checkout is waiting. PostgreSQL does
 # not list row locks, so an old transaction that may hold some is a suspect too.

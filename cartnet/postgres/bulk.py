@@ -4,10 +4,9 @@ The whole copy is one transaction, so nobody sees a partial shop. A cartnet proc
 starts meanwhile blocks when it tries to create the same schemas.
 """
 
-from __future__ import annotations
-
+from collections.abc import Generator, Iterable, Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
@@ -17,13 +16,8 @@ from cartnet.postgres import backlog, backlog_queries, schema, sequences
 from cartnet.postgres.older_releases import DECLARE_VERSION, REFUSE_OLDER_BACKUPS
 from cartnet.postgres.pictures import BulkPictures
 from cartnet.postgres.server_state import MARK_OUTDATED, SELECT_STATE, ServerState
-from cartnet.replication.cluster.topology import INVENTORY
-
-if TYPE_CHECKING:
-    from collections.abc import Generator, Iterable, Iterator
-
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.replication.objects.layout import Row, Table
+from cartnet.replication.cluster.topology import INVENTORY, Topology
+from cartnet.replication.objects.layout import Row, Table
 
 _FETCH_ROWS: Final = 2_000
 

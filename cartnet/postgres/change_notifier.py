@@ -1,25 +1,18 @@
 """Announces changes between the shop's processes with LISTEN and NOTIFY."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from psycopg import Error
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import deferLater
+from twisted.logger import Logger
 
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
-from cartnet.postgres.connection import DatabaseLost
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.postgres.connection import DatabaseConnection
-    from cartnet.postgres.pool import ConnectionPool
+from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
+from cartnet.postgres.pool import ConnectionPool
 
 DATABASE_NOTIFY_SECONDS: Final = 0.02
 """Changes are collected for this long, then announced to other processes together."""

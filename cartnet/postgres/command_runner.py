@@ -5,14 +5,14 @@ inventory group. In PostgreSQL, both groups' steps run in one transaction, so no
 sees them half done.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.config.shop import Terms
 from cartnet.postgres import backlog, restores, sequences
 from cartnet.postgres.dialect import GroupCursor
 from cartnet.postgres.locks import (
@@ -24,14 +24,16 @@ from cartnet.postgres.locks import (
     prefetch,
 )
 from cartnet.postgres.objects import TransactionObjects
-from cartnet.replication.cluster.topology import INVENTORY
+from cartnet.replication.cluster.topology import INVENTORY, Group, Topology
 from cartnet.replication.objects.commands import (
+    Command,
     CommandRejected,
     InitGroup,
     RecordClockSkew,
     TimestampedCommand,
 )
 from cartnet.replication.objects.group import GroupRow, group_id
+from cartnet.replication.objects.machine import CommandResult, Machine
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.checkout import allocation, messages
@@ -43,15 +45,7 @@ from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
 from cartnet.shop.swaps import messages as swap_messages
 from cartnet.shop.swaps.commands import SwapBegun, SwapDecision
 from cartnet.shop.unsubscribes.commands import RecordUnsubscribe
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.config.shop import Terms
-    from cartnet.postgres.transaction import Transaction
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult, Machine
+lazy from cartnet.postgres.transaction import Transaction
 
 _SET_ORDER_NUMBER: Final = f"""
 INSERT INTO order_counts (id, numbers, places)

@@ -4,24 +4,19 @@ psycopg opens the connection, and libpq implements the protocol. Statements are 
 pipeline mode, so a batch of them costs one round trip.
 """
 
-from __future__ import annotations
-
 import os
 from collections import deque
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+import psycopg
 from psycopg import DatabaseError, Error, OperationalError, errors, pq
 from twisted.internet.defer import Deferred, fail
 from twisted.internet.interfaces import IReadWriteDescriptor
 from twisted.python.failure import Failure
 from zope.interface import implementer
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    import psycopg
 
 DATABASE_STATEMENTS_PREPARED_MAX: Final = 200
 """The most statements that are prepared on one connection."""

@@ -1,20 +1,15 @@
 """Translates the state machines' SQL from SQLite's dialect to PostgreSQL's."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable, Iterable
 from functools import lru_cache
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final
 
+from cartnet.base.dbapi import Cursor as AnyCursor
 from cartnet.postgres.backlog_queries import QUERIES
 from cartnet.shop.assembly.machines import TABLES
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-
-    from cartnet.base.dbapi import Cursor as AnyCursor
-    from cartnet.postgres.transaction import Transaction
+lazy from cartnet.postgres.transaction import Transaction
 
 _TABLE: Final = re.compile(r"\b(FROM|INTO|JOIN|UPDATE) (?!SET\b|unnest\b)(\w+)")
 

@@ -1,13 +1,10 @@
 """Checks that a database's encoding can store every name."""
 
-from __future__ import annotations
+from typing import Any, Final
 
-from typing import TYPE_CHECKING, Any, Final
+lazy from psycopg import Connection
 
 from cartnet.base.manual import cite_manual
-
-if TYPE_CHECKING:
-    from psycopg import Connection
 
 UNCHECKED: Final = "SQL_ASCII"
 """The encoding that stores any bytes. Search then takes each byte for a letter."""

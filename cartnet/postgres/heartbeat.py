@@ -1,30 +1,28 @@
 """Monitors whether PostgreSQL accepts writes, by committing one regularly."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from psycopg import Error, errors
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 from twisted.internet.task import deferLater
+from twisted.logger import Logger
 
 from cartnet.base.timeouts import observe
 from cartnet.postgres import blockers, restores
-from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
+from cartnet.postgres.connection import (
+    DatabaseConnection,
+    DatabaseLost,
+    DatabaseReadOnly,
+)
 from cartnet.postgres.leader_election import list_shut_out
+from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.transaction import BEGIN_WRITE, Transaction
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.postgres.connection import DatabaseConnection
-    from cartnet.postgres.pool import ConnectionPool
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.replication.objects.store import ClientProcess
+from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.objects.store import ClientProcess
 
 INTERVAL_SECONDS: Final = 2.0
 

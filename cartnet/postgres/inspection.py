@@ -1,18 +1,14 @@
 """Finds out whether a shop could run on a database, without writing to it."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import psycopg
 
 from cartnet.postgres import schema
 from cartnet.postgres.encoding import read_encoding
 from cartnet.postgres.pool import connect
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.cluster.topology import Topology
 
 _UNSAFE_SETTINGS: Final = (
     "SELECT name FROM pg_settings WHERE setting = 'off'"

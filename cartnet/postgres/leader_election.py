@@ -1,29 +1,22 @@
 """Elects the one process that runs mail, webhooks and scheduled backups."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 from psycopg import Error
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import deferLater
+from twisted.logger import Logger
 
 from cartnet.base import versions
 from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
-from cartnet.postgres.connection import DatabaseLost
+from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
+from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.transaction import BEGIN_WRITE
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.objects.store import ClientProcess
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.postgres.connection import DatabaseConnection
-    from cartnet.postgres.pool import ConnectionPool
 
 DATABASE_LEADER_SECONDS: Final = 1.0
 """The interval at which a process tries to take, or confirms, the leader's lock."""

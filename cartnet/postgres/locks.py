@@ -7,16 +7,18 @@ come last: the catalogue's revision and the last feed offset. Order changes avoi
 two counters (:mod:`cartnet.postgres.backlog`).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, assert_never
+from collections.abc import Callable, Iterable
+from typing import Any, Final, assert_never
 
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.dbapi import Cursor
 from cartnet.postgres import backlog
+from cartnet.postgres.objects import TransactionObjects
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command, InitGroup, RecordClockSkew
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import CreateGuest
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.books.commands import FinishDocuments
@@ -31,7 +33,8 @@ from cartnet.shop.catalogue.tables import (
     SalesRow,
 )
 from cartnet.shop.checkout.closing import TrialLinkRow
-from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.checkout.commands import BeginCheckout, Restock
+from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.tables import (
     AllocationRow,
     PartialRestockRow,
@@ -62,17 +65,8 @@ from cartnet.shop.refunds.tables import DisputeRow, RefundRow
 from cartnet.shop.sessions.tables import SessionRow
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.settings.tables import SettingsRow
+from cartnet.shop.swaps.commands import SwapStock
 from cartnet.shop.tax_table.tables import TaxTableRow
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-
-    from cartnet.base.dbapi import Cursor
-    from cartnet.postgres.objects import TransactionObjects
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import Restock
-    from cartnet.shop.checkout.results import CheckoutBegun
-    from cartnet.shop.swaps.commands import SwapStock
 
 _ON_CART: Final = CartCommand | BeginCheckout
 

@@ -1,33 +1,24 @@
 """Reads and writes a group's objects within one transaction."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from functools import cache
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.postgres import backlog_queries
+from cartnet.base.dbapi import Cursor
+from cartnet.postgres import backlog, backlog_queries
+from cartnet.postgres.dialect import GroupCursor
 from cartnet.replication.objects.group import GroupRow
-from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.replication.objects.rows import table_diffs
+from cartnet.replication.objects.layout import LAYOUTS, Layout, Table
+from cartnet.replication.objects.rows import ObjectChanges, table_diffs
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.tables import MERGED_REVISION, ItemRow, ReloadRow
 from cartnet.shop.orders.tables import (
     InventoryCountersRow,
     ShardCountersRow,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from cartnet.base.dbapi import Cursor
-    from cartnet.postgres import backlog
-    from cartnet.postgres.dialect import GroupCursor
-    from cartnet.replication.objects.layout import Layout, Table
-    from cartnet.replication.objects.rows import ObjectChanges
-
 
 # The new revision goes into `stock_revisions`, so the item's row keeps its old one.
 _ITEM_REVISION: Final = f"""CASE WHEN revision = {MERGED_REVISION} THEN revision

@@ -7,18 +7,13 @@ release's, a trigger compares the process's version with the group's
 restore or a copy.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Iterator
+from typing import Final
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.replication.cluster.topology import INVENTORY
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.postgres.transaction import Transaction
+lazy from cartnet.postgres.transaction import Transaction
 
 VERSION_SETTING: Final = "cartnet.format_version"
 

@@ -1,28 +1,23 @@
 """The picture store in PostgreSQL: one row for each chunk of a picture."""
 
-from __future__ import annotations
-
 from base64 import b64decode, b64encode
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import psycopg
 from twisted.internet.defer import Deferred
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore, with_timeout
 from cartnet.postgres.connection import DatabaseLost
+from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.pictures.names import is_intact
 from cartnet.shop.pictures.store import CHUNK_BYTES
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Sequence
-
-    from cartnet.base.environment import Environment
-    from cartnet.postgres.pool import ConnectionPool
 
 PICTURE_TRANSACTIONS_MAX: Final = 3
 """The most PostgreSQL connections that one process uses for pictures at once."""

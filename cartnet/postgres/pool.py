@@ -1,7 +1,5 @@
 """A process's pool of PostgreSQL connections, which also tracks the server's clock."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine
 from typing import Any, Final
 

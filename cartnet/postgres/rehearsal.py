@@ -1,28 +1,19 @@
 """Reads whether a database holds a rehearsal."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
 from socket import SHUT_RDWR, dup, socket
 from threading import Timer
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
-from psycopg import Error, errors
+from psycopg import Connection, Error, errors
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import OutsideAccess
 from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
-from cartnet.postgres.connection import DatabaseLost
-from cartnet.postgres.pool import connect
+from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
+from cartnet.postgres.pool import ConnectionPool, connect
 from cartnet.replication.cluster.topology import INVENTORY
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from psycopg import Connection
-
-    from cartnet.base.environment import OutsideAccess
-    from cartnet.postgres.connection import DatabaseConnection
-    from cartnet.postgres.pool import ConnectionPool
 
 _SELECT: Final = f'SELECT max(rehearsal) FROM "{INVENTORY}".machine'.encode()
 

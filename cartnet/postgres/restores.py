@@ -8,9 +8,8 @@ used. Invoice numbers must have no gaps, so they start a new series instead. Sta
 then asked to review the orders (:mod:`cartnet.shop.restores`).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Callable
+from typing import Any, Final
 
 from msgspec.structs import replace
 
@@ -31,19 +30,15 @@ from cartnet.postgres.server_state import (
     ServerState,
     mark_checked,
 )
+from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books import series
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.product_ids import machine as product_ids
 from cartnet.shop.restores import rules as reviews
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.postgres.transaction import Transaction
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.shop.machines.restore_reviews import RestoreReviewRow
+lazy from cartnet.postgres.transaction import Transaction
 
 _FEED_EPOCH: Final = 1_767_225_600
 """2026-01-01 as a Unix time. After a restore, the order feed's offset is derived from

@@ -1,26 +1,19 @@
 """Creates and migrates the tables. Each group has a schema with the group's name."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Iterator
+from typing import Any, Final
 
 from msgspec.structs import replace
+from psycopg import Connection
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.postgres import backlog, older_releases, pictures, server_state
 from cartnet.postgres.transaction import configure
+from cartnet.replication.cluster import topology as groups
 from cartnet.replication.objects.group import GroupRow
-from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.replication.objects.layout import LAYOUTS, Column, Table
 from cartnet.shop.assembly.machines import machine_for
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from psycopg import Connection
-
-    from cartnet.replication.cluster import topology as groups
-    from cartnet.replication.objects.layout import Column, Table
 
 _TYPES: Final = {"TEXT": "text", "BIGINT": "bigint"}
 

@@ -5,17 +5,19 @@ out. Any process may update them, but only one at a time, under an advisory lock
 extension ``pg_trgm`` cannot be created, searches give the same results more slowly.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable, Sequence
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from psycopg import OperationalError, errors
+from twisted.logger import Logger
 
+from cartnet.base.environment import Stopwatch
 from cartnet.base.errors import ApiError
 from cartnet.base.manual import cite_manual
-from cartnet.postgres.connection import DatabaseLost, Unprepared
+from cartnet.postgres.connection import DatabaseConnection, DatabaseLost, Unprepared
+from cartnet.postgres.pool import ConnectionPool, Job
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from cartnet.shop.search.patterns import BOUNDARY, word_expression
 from cartnet.shop.search.schema import (
@@ -23,22 +25,13 @@ from cartnet.shop.search.schema import (
     TABLES,
     UPGRADES,
     IndexDamaged,
+    Sql,
+    Text,
     read_state,
     run_all,
     too_much_work,
 )
 from cartnet.shop.search.updates import list_number
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Stopwatch
-    from cartnet.postgres.connection import DatabaseConnection
-    from cartnet.postgres.pool import ConnectionPool, Job
-    from cartnet.shop.search.schema import Sql, Text
-
 
 SEARCH_SECONDS_MAX: Final = 2.0
 """The time limit of a search on PostgreSQL. Slower ones fail with ``too_large``."""

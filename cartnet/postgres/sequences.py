@@ -5,18 +5,12 @@ Logical replication copies the tables but no sequence. After such a move, the se
 are *behind*: they would issue values that rows already have.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Iterable
+from typing import NamedTuple
 
 from cartnet.postgres.dialect import GroupCursor
-from cartnet.replication.cluster.topology import BALANCERS, INVENTORY
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.postgres.transaction import Transaction
-    from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.cluster.topology import BALANCERS, INVENTORY, Topology
+lazy from cartnet.postgres.transaction import Transaction
 
 
 class _Counter(NamedTuple):

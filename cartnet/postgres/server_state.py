@@ -11,14 +11,10 @@ Two tables in the inventory group's schema hold the evidence:
     When the shop was last seen running, which bounds how much can be lost.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Iterator
+from typing import Final, NamedTuple
 
 from cartnet.replication.cluster.topology import INVENTORY
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
 
 QUICK_RESTART_SECONDS: Final = 600
 """After a clean PostgreSQL restart, no order numbers are skipped if the shop was down

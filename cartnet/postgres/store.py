@@ -1,8 +1,7 @@
 """The store of a group in PostgreSQL, where each command is one transaction."""
 
-from __future__ import annotations
-
 import math
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Final
@@ -10,17 +9,21 @@ from typing import TYPE_CHECKING, Final
 from psycopg import Error, errors
 from twisted.internet.defer import CancelledError, Deferred, succeed
 from twisted.internet.task import deferLater
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
 from cartnet.base.timeouts import with_timeout
+from cartnet.config.shop import Terms
 from cartnet.postgres import backlog, older_releases
 from cartnet.postgres.command_runner import CommandRunner
 from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
 from cartnet.postgres.heartbeat import commit_heartbeat
 from cartnet.postgres.locks import changes_order
+from cartnet.postgres.pool import ConnectionPool, Job
 from cartnet.postgres.restores import UncheckedServer
 from cartnet.postgres.transaction import (
     BEGIN_CLEANUP,
@@ -28,9 +31,16 @@ from cartnet.postgres.transaction import (
     BEGIN_WRITE,
     Transaction,
 )
-from cartnet.replication.objects.commands import CommandRejected, RecordClockSkew
+from cartnet.replication.cluster import topology as groups
+from cartnet.replication.objects.commands import (
+    Command,
+    CommandRejected,
+    RecordClockSkew,
+)
 from cartnet.replication.objects.group import time_at
-from cartnet.replication.objects.store import Versions
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.store import Store, Versions
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     CloseSession,
@@ -52,20 +62,6 @@ from cartnet.shop.orders.commands import (
 )
 from cartnet.shop.payments.commands import ResolveUnmatchedPayment
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.shop import Terms
-    from cartnet.postgres.pool import ConnectionPool, Job
-    from cartnet.replication.cluster import topology as groups
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
 
 DATABASE_TRIES_MAX: Final = 50
 """The most times that a PostgreSQL transaction is tried if it conflicts with others."""

@@ -5,21 +5,21 @@ suspended, and all its queued statements are sent together. Its writes are sent 
 commit, so most transactions take two round trips.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, cast
+from collections.abc import Callable
+from typing import Any, Final, cast
 
 from greenlet import getcurrent, greenlet
 from psycopg import errors
 
 from cartnet.base import versions
-from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
+from cartnet.postgres.connection import (
+    DatabaseConnection,
+    DatabaseLost,
+    DatabaseReadOnly,
+    Rows,
+    Statement,
+)
 from cartnet.postgres.older_releases import VERSION_SETTING
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.postgres.connection import DatabaseConnection, Rows, Statement
 
 DATABASE_LOCK_SECONDS_MAX: Final = 2
 """The longest that a PostgreSQL transaction waits for a lock."""

@@ -1,10 +1,14 @@
 """Assembles the alerts. This module is slow to import, so only its users do."""
 
-from __future__ import annotations
-
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from twisted.logger import Logger
+
+from cartnet.base.environment import Environment
+from cartnet.config.configuration import Configuration
+from cartnet.config.placement import ProcessPlan
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.ping import Ping, UrlProbe
 from cartnet.shop.notifications.sending.mail import Mailer
 from cartnet.shop.settings.cache import SettingsCache
@@ -12,15 +16,7 @@ from cartnet.supervisor.alerts.disk_watchdog import DiskWatchdog
 from cartnet.supervisor.alerts.job import AlertJob
 from cartnet.supervisor.alerts.mail import AlertMailer
 from cartnet.supervisor.alerts.shop_url import ShopUrlCheck
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.supervisor.health import ProcessHealth
+from cartnet.supervisor.health import ProcessHealth
 
 
 def make_alert_job(context: JobContext, health: ProcessHealth) -> AlertJob:

@@ -5,34 +5,28 @@ inventory group. In a rehearsal, the jobs that only serve the outside do not sta
 the other jobs' mails are discarded.
 """
 
-from __future__ import annotations
+from collections.abc import Callable, Mapping
+from typing import Any
 
-from typing import TYPE_CHECKING, Any
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
-from cartnet.shop.api.leader_tasks import TaskGroup
+from cartnet.base.environment import Environment, OutsideAccess
+from cartnet.config.configuration import Configuration
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.store import Store
+from cartnet.shop.accounts.handlers import MailLink
+from cartnet.shop.api.leader_tasks import LeaderTask, TaskGroup
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
+from cartnet.shop.orders.results import Order
+from cartnet.shop.pictures.store import PictureStore
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.shards.clients import ShardClients
+from cartnet.shop.shards.follower import ShardMap
 from cartnet.supervisor.due_backups import DueBackupsJob
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment, OutsideAccess
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.shop.accounts.handlers import MailLink
-    from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.pictures.store import PictureStore
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.shards.follower import ShardMap
-    from cartnet.supervisor.health import ProcessHealth
+from cartnet.supervisor.health import ProcessHealth
 
 
 class _OutsideJobs:

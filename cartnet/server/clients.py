@@ -1,26 +1,22 @@
 """Creates the clients of the cluster's groups and of Stripe, and sets up TLS."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
+from twisted.logger import Logger
+
+from cartnet.base.environment import Environment, OutsideAccess
 from cartnet.base.logs.terminal import warn
+from cartnet.base.stripe_api import StripeApi
+from cartnet.config.configuration import Configuration
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import Group, Topology
+from cartnet.replication.rpc.handshake import Purpose
 from cartnet.replication.storage.owner import StartError
 from cartnet.shop.assembly.definitions import CALL_TABLE
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment, OutsideAccess
-    from cartnet.base.stripe_api import StripeApi
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.rpc.handshake import Purpose
 
 STRIPE_TEST_MODE: Final = (
     "Stripe is in test mode, so card payments bring in no money. Set [stripe]"

@@ -1,21 +1,17 @@
 """Runs a reactor for the duration of one command-line command."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from signal import SIG_DFL, SIGHUP, SIGINT, SIGTERM, getsignal, signal
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.task import react
 
+from cartnet.base.environment import Environment
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.membership_view import MembershipView
 
 STOP_SIGNALS: Final = (SIGINT, SIGTERM, SIGHUP)
 """The signals that stop a command. Twisted itself handles only SIGINT and SIGTERM."""

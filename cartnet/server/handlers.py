@@ -1,30 +1,26 @@
 """Creates a group's call handlers, for both replicas and PostgreSQL."""
 
-from __future__ import annotations
+from collections.abc import Callable, Mapping
+from typing import Any, assert_never
 
-from typing import TYPE_CHECKING, Any, assert_never
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.shop.accounts.handlers import MailLink
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.checkout.failures import CheckoutFailures
-    from cartnet.shop.notifications.sending.mail_check import MailChecker
-    from cartnet.shop.pictures.replica import PictureReplica
-    from cartnet.shop.search.schema import Index
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.shards.follower import ShardMap
+from cartnet.base.environment import Environment
+from cartnet.config.configuration import Configuration
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.store import Store
+from cartnet.replication.replica.interfaces import RequestHandler
+from cartnet.shop.accounts.handlers import MailLink
+from cartnet.shop.accounts.passwords import Passwords
+from cartnet.shop.api.leader_tasks import LeaderTask
+from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.checkout.failures import CheckoutFailures
+from cartnet.shop.notifications.sending.mail_check import MailChecker
+from cartnet.shop.pictures.replica import PictureReplica
+from cartnet.shop.search.schema import Index
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.shards.follower import ShardMap
 
 
 def make_handlers(

@@ -3,25 +3,20 @@
 The inventory's leader does the upload, and it may run in any process.
 """
 
-from __future__ import annotations
-
 import os
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
+from twisted.internet.interfaces import IReactorTime
+
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DRAIN_SECONDS_MAX
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.raft.quorum import majority
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from pathlib import Path
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Environment
-    from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.cluster import Cluster
 
 MISSED_UPLOAD: Final = "last-upload-missed"
 """The file that is in the data folder from a stop until the bucket has its changes."""

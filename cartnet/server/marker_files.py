@@ -1,19 +1,15 @@
 """The files by which a start recognises an old copy of the data folder."""
 
-from __future__ import annotations
-
 import importlib
+from collections.abc import Iterable
 from contextlib import closing, suppress
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
 from cartnet.ops.replica_files import connect_read_only
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from pathlib import Path
 
 REFUSAL: Final = "start-refused"
 """Holds the bucket's answer while the shop stays closed because of it."""

@@ -13,20 +13,22 @@ one, the shop then opens, and the uploader compares later. It also opens if the 
 chain turns out to be a clone's.
 """
 
-from __future__ import annotations
-
 import importlib
 import json
 import os
 from collections import defaultdict
 from contextlib import closing
-from typing import TYPE_CHECKING, Final, NamedTuple, override
+from pathlib import Path
+from typing import Final, NamedTuple, override
 
 from msgspec.structs import replace
+from twisted.logger import Logger
 
 from cartnet.base.logs.terminal import warn
+from cartnet.config.placement import ProcessPlan
 from cartnet.ops.backups.offsite.end_lookup import BucketState, look_up
 from cartnet.ops.backups.offsite.layout import original_id
+from cartnet.ops.backups.offsite.lost_chains import ChainEnd
 from cartnet.ops.backups.offsite.remedies import describe_closed_shop
 from cartnet.ops.replica_files import connect_read_only
 from cartnet.replication.raft.quorum import majority
@@ -36,17 +38,9 @@ from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.recovery import latest_configuration
 from cartnet.server.refusal import Refusal, read_refusal, remove_refusal, save_refusal
+from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.lifeline import SUPERVISED
 from cartnet.supervisor.periodic_check import PeriodicCheck
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from twisted.logger import Logger
-
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.ops.backups.offsite.lost_chains import ChainEnd
-    from cartnet.supervisor.health import ProcessHealth
 
 _COMMITTED: Final = "CARTNET_COMMITTED_INDEXES"
 """The environment variable that passes the bucket's indexes to supervised children."""

@@ -1,9 +1,12 @@
 """Assembles the parts of the picture store that one process runs."""
 
-from __future__ import annotations
+from pathlib import Path
 
-from typing import TYPE_CHECKING
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
+from cartnet.config.configuration import Configuration
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.server.clients import group_client
 from cartnet.shop.pictures.cache import DiskCache
 from cartnet.shop.pictures.folder import PictureFolder, folder_beside
@@ -11,16 +14,7 @@ from cartnet.shop.pictures.legacy_folder import LegacyFolder
 from cartnet.shop.pictures.library import PictureLibrary
 from cartnet.shop.pictures.replica import PictureReplica
 from cartnet.shop.pictures.replicated_store import ReplicatedStore
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.shop.pictures.store import PictureStore
+from cartnet.shop.pictures.store import PictureStore
 
 
 def connect_to_replicas(

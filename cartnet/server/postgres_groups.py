@@ -1,16 +1,19 @@
 """Assembles all groups of a shop on PostgreSQL in one process."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.task import LoopingCall, deferLater
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
 from cartnet.base.logs.wait_notice import WaitNotice
+from cartnet.config.configuration import Configuration
 from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.encoding import describe_problem
 from cartnet.postgres.gateway.local_client import LocalClient
@@ -28,6 +31,8 @@ from cartnet.postgres.schema import (
 )
 from cartnet.postgres.search_index import DatabaseIndex
 from cartnet.postgres.store import DatabaseStore
+from cartnet.replication.cluster.topology import Group
+from cartnet.replication.replica.interfaces import RequestHandler
 from cartnet.replication.storage.folders import make_folder
 from cartnet.server.background_jobs import (
     make_job_context,
@@ -39,18 +44,7 @@ from cartnet.shop.accounts.passwords import Argon2Hasher, Passwords
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.file_warning import FileWarning
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.supervisor.health import ProcessHealth
+from cartnet.supervisor.health import ProcessHealth
 
 DATABASE_POLL_SECONDS: Final = 0.25
 """The interval between polls of PostgreSQL for changes that subscribers wait for."""

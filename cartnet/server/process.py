@@ -1,28 +1,33 @@
 """Starts and stops one process: its ports, start-up banner and signal handlers."""
 
-from __future__ import annotations
-
 import os
 import signal
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final, NoReturn, override
+from types import FrameType
+from typing import Any, Final, NoReturn, override
 
 from twisted.application.service import Service
 from twisted.internet.defer import Deferred, maybeDeferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IListeningPort
 from twisted.internet.protocol import ServerFactory
 from twisted.internet.task import deferLater
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 import cartnet
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CONSOLE_DRAIN_SECONDS_MAX
+from cartnet.base.logs.loggers import Logs
 from cartnet.base.logs.terminal import exit_with_error, print_error, print_line, warn
 from cartnet.base.timeouts import observe
 from cartnet.config.configuration import reload_configuration
+from cartnet.config.placement import ProcessPlan
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops.backups.upgrade_copy import copy_before_upgrade
 from cartnet.replication.cluster.address import split
@@ -31,30 +36,19 @@ from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 from cartnet.server import last_upload
 from cartnet.server.system_environment import release_free_memory
+from cartnet.server.unclean_stops import RunRecorder
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.assembly.rate_limits import unknown_calls
 from cartnet.shop.catalogue.calls import GET_INVENTORY
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
+from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.group_waits import GroupWaits
 from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.lifeline import SUPERVISED, report_started
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from types import FrameType
-
-    from twisted.internet.interfaces import IListeningPort
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.base.logs.loggers import Logs
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
-    from cartnet.server.old_copy_guard import OldCopyGuard
-    from cartnet.server.unclean_stops import RunRecorder
-    from cartnet.supervisor.cluster import Cluster
-    from cartnet.supervisor.group_waits import GroupWaits
-    from cartnet.supervisor.shard_launcher import ShardLauncher
-    from cartnet.web.console import Console
+from cartnet.supervisor.shard_launcher import ShardLauncher
+lazy from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
+lazy from cartnet.server.old_copy_guard import OldCopyGuard
+lazy from cartnet.web.console import Console
 
 LEADER_POLL_SECONDS: Final = 0.02
 """The interval at which start-up checks whether every group has a leader."""

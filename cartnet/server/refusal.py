@@ -1,17 +1,12 @@
 """Stores why a shop has refused to open, so that a silent bucket cannot open it."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 import msgspec
 
 from cartnet.ops.backups.offsite.end_lookup import BucketState
 from cartnet.server.marker_files import REFUSAL, write_durably
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 
 class Refusal(msgspec.Struct, frozen=True):

@@ -1,25 +1,21 @@
 """Finds the rehearsal that ``--rehearsal`` joins, before the process opens anything."""
 
-from __future__ import annotations
-
 import signal
 import time  # noqa: TID251 (the reactor is not running yet)
 from contextlib import suppress
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import print_error
 from cartnet.base.timeouts import pause
+from cartnet.config.placement import ProcessPlan
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops.rehearsal import ask_database
+from cartnet.replication.client.group import GroupClient
 from cartnet.server.shard_lookup import ask_group
 from cartnet.shop.api.sender import send
 from cartnet.shop.restores.calls import READ_REHEARSAL_ID
-
-if TYPE_CHECKING:
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.client.group import GroupClient
 
 _RETRY_SECONDS: Final = 1.0
 

@@ -4,23 +4,27 @@ A replica consists of a storage file, a Raft node, a port and the call handlers 
 group. On PostgreSQL, a stateless gateway takes its place.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from twisted.internet.defer import Deferred, DeferredLock, ensureDeferred, succeed
 from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX, TICK_SECONDS
 from cartnet.base.logs.loggers import Logs
+from cartnet.config.placement import ProcessPlan
 from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.objects.store import Store
 from cartnet.replication.raft.timing import Ticks
 from cartnet.replication.replica.config import ReplicaConfig
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.gated_environment import apply_gate
+from cartnet.replication.replica.interfaces import RequestHandler
+from cartnet.replication.rpc.arguments import Supervise
 from cartnet.replication.storage.owner import Owner, StartError
 from cartnet.server.background_jobs import (
     make_job_context,
@@ -33,7 +37,7 @@ from cartnet.server.marker_files import NUMBERS_TO_SKIP
 from cartnet.server.pictures import make_picture_replica
 from cartnet.server.unclean_stops import SkippingStore
 from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
-from cartnet.shop.api.leader_tasks import TaskGroup
+from cartnet.shop.api.leader_tasks import LeaderTask, TaskGroup
 from cartnet.shop.assembly.definitions import CALL_TABLE
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.shop.assembly.witnesses import find_witness
@@ -45,19 +49,9 @@ from cartnet.shop.settings.file_warning import FileWarning
 from cartnet.shop.shards.follower import ShardMap
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcessSupervisor
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.replication.replica.replica import Replica
-    from cartnet.replication.rpc.arguments import Supervise
-    from cartnet.server.postgres_groups import DatabaseGroups
-    from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.supervisor.interfaces import HostedReplica
+from cartnet.supervisor.interfaces import HostedReplica
+lazy from cartnet.replication.replica.replica import Replica
+lazy from cartnet.server.postgres_groups import DatabaseGroups
 
 
 class ReplicaFactory:

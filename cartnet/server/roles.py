@@ -8,28 +8,31 @@ Modules that only some processes need are imported where they are used, because 
 take most of the start-up time.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.application.internet import TimerService
+from twisted.application.service import IService
 from twisted.internet.defer import succeed
 from twisted.logger import Logger
+from twisted.python.failure import Failure
 
-from cartnet.base.environment import OutsideAccess
+from cartnet.base.environment import Environment, OutsideAccess
 from cartnet.base.logs.loggers import LOG_RETRY_SECONDS, LoggedService, Logs
 from cartnet.base.logs.terminal import warn
 from cartnet.base.translations import install_translations
+from cartnet.config.placement import ProcessPlan
 from cartnet.ops import rehearsal
+from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.replication.client.discovery import Discovery, log_membership_changes
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import group_clients, with_stripe, with_tls
 from cartnet.server.marker_files import REFUSAL
@@ -40,6 +43,7 @@ from cartnet.server.system_environment import process_clock, system_environment
 from cartnet.server.unclean_stops import RunRecorder
 from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.pictures.replicated_store import ReplicatedStore
+from cartnet.shop.pictures.store import PictureStore
 from cartnet.shop.shards.follower import ShardMap
 from cartnet.shop.shards.missing_shards import shards_with_files
 from cartnet.shop.shards.release_gate import ReleaseGate
@@ -51,29 +55,19 @@ from cartnet.supervisor.disk_space import DiskMonitor
 from cartnet.supervisor.group_waits import GroupWaits
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcessSupervisor
+from cartnet.supervisor.interfaces import HostedReplica, Supervisor
 from cartnet.supervisor.lifeline import SUPERVISED
 from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_mismatch
 from cartnet.supervisor.minimum_version import MinimumVersionCheck
+from cartnet.supervisor.periodic_check import PeriodicCheck
 from cartnet.supervisor.shard_admin import ShardAdmin
 from cartnet.supervisor.shard_launcher import ShardLauncher
 from cartnet.supervisor.shop_section_check import ShopSectionCheck
 from cartnet.supervisor.stalls import StallLog
 from cartnet.supervisor.upgrade_admin import UpgradeAdmin
-
-if TYPE_CHECKING:
-    from twisted.application.service import IService
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.postgres.gateway.local_client import LocalClient
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.server.old_copy_guard import OldCopyGuard
-    from cartnet.server.postgres_groups import DatabaseGroups
-    from cartnet.shop.pictures.store import PictureStore
-    from cartnet.supervisor.interfaces import HostedReplica, Supervisor
-    from cartnet.supervisor.periodic_check import PeriodicCheck
-    from cartnet.web.console import Console
+lazy from cartnet.server.old_copy_guard import OldCopyGuard
+lazy from cartnet.server.postgres_groups import DatabaseGroups
+lazy from cartnet.web.console import Console
 
 SWITCH_INTERVAL_SECONDS: Final = 0.0005
 """The interpreter's thread switch interval in a process that runs many replicas."""

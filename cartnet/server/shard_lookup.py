@@ -4,30 +4,25 @@ A process needs the map if it is told to run a shard that its configuration does
 list.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from twisted.internet.defer import Deferred
 from twisted.internet.selectreactor import SelectReactor
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
+from cartnet.config.configuration import Configuration
 from cartnet.config.sections import ConfigurationError
+from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.system_environment import system_environment
 from cartnet.shop.api.sender import send
 from cartnet.shop.shards.calls import GET_SHARD_MAP
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.topology import Group
 
 
 def fetch_shards(configuration: Configuration, name: str) -> list[Group]:

@@ -1,7 +1,5 @@
 """The real environment: the system's clock, randomness, network, disk and threads."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import platform
@@ -10,6 +8,7 @@ import resource
 import socket
 import sys
 import time
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, Final
@@ -23,6 +22,8 @@ from twisted.internet.endpoints import (
 )
 from twisted.internet.error import ConnectionRefusedError as NothingListensError
 from twisted.internet.interfaces import (
+    IListeningPort,
+    IProtocolFactory,
     IStreamClientEndpoint,
     IStreamServerEndpoint,
     ISystemHandle,
@@ -32,7 +33,7 @@ from twisted.logger import Logger
 from twisted.python import log
 from zope.interface import implementer
 
-from cartnet.base.environment import Environment
+from cartnet.base.environment import Environment, Network, Stopwatch
 from cartnet.base.limits import (
     BACKLOG_CONNECTIONS_MAX,
     CONNECT_SECONDS_MAX,
@@ -42,13 +43,6 @@ from cartnet.base.process_clock import ProcessClock
 from cartnet.replication.cluster.address import split
 from cartnet.replication.rpc.resolver import HostResolver
 from cartnet.replication.storage.database import ThreadedDisk
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from twisted.internet.interfaces import IListeningPort, IProtocolFactory
-
-    from cartnet.base.environment import Network, Stopwatch
 
 DESCRIPTORS_RESERVED: Final = 256
 """The file descriptors reserved for peers, files and the admin port."""

@@ -5,17 +5,22 @@ without a clean stop, the shop opens with new order and invoice numbers, unless 
 off-site backup shows that nothing is missing.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.manual import cite_manual
 from cartnet.base.timeouts import pause
+from cartnet.config.configuration import Configuration
+from cartnet.config.placement import ProcessPlan
+from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.store import Store
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.server.marker_files import (
     NUMBERS_TO_SKIP,
@@ -27,16 +32,6 @@ from cartnet.server.marker_files import (
 from cartnet.shop.books.skipped_numbers import SkipNumbers
 from cartnet.shop.jobs.base import POLL_SECONDS
 from cartnet.supervisor.periodic_check import PeriodicCheck
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.store import Store
 
 INTERRUPTION_SECONDS_MAX: Final = 3600
 """A single server that has not stopped cleanly keeps its numbers for this long."""

@@ -1,19 +1,14 @@
 """Keeps what an alarm has counted in the inventory, to outlast leaders and restarts."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
 import msgspec
 from twisted.internet.defer import Deferred, succeed
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.store import Store
 from cartnet.shop.notifications.alert_rules import alarm_state
 from cartnet.shop.notifications.commands import SaveAlarm
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.store import Store
 
 
 class AlarmState[T: msgspec.Struct]:

@@ -1,27 +1,21 @@
 """Finds when a process's certificates expire, and warns daily as expiry nears."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Literal
+from datetime import datetime
+from pathlib import Path
+from typing import Final, Literal
 
 from twisted.application.internet import TimerService
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.config.placement import ProcessPlan
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint, tls_files
 from cartnet.replication.rpc.tls.pem import for_replica, read_certificates
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from datetime import datetime
-    from pathlib import Path
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
 
 CERTIFICATE_DAYS_MIN: Final = 30
 """A daily warning is logged when a certificate expires in fewer days than this."""

@@ -1,15 +1,11 @@
 """Collects, on a balancer, the reports of failing checkouts and card payments."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.rpc.arguments import CheckoutReport
+from cartnet.replication.rpc.arguments import CheckoutReport
 
 REPORT_LIFETIME_SECONDS: Final = 60.0
 """A report expires after this time, because its process may have died."""

@@ -3,8 +3,6 @@
 A child runs twistd with one replica, and stops when its parent exits.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Sequence

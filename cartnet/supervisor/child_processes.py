@@ -3,37 +3,28 @@
 Killing a replica sends SIGKILL to its process.
 """
 
-from __future__ import annotations
-
 import os
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from signal import SIGKILL, SIGTERM
-from typing import TYPE_CHECKING, Any, Final, cast, override
+from typing import Any, Final, cast, override
 
 from twisted.internet.defer import Deferred, DeferredList, succeed
 from twisted.internet.error import ProcessExitedAlready
+from twisted.internet.interfaces import IProcessTransport, IReactorProcess, IReactorTime
 from twisted.internet.protocol import ProcessProtocol
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STOP_SECONDS_MAX
 from cartnet.base.timeouts import observe
+from cartnet.replication.cluster.topology import Group, Topology
+from cartnet.replication.replica.fault_gate import Fault
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.supervisor.interfaces import ReadLog, require_hosted
 from cartnet.supervisor.lifeline import STARTED, STARTED_FD, SUPERVISED
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import (
-        IProcessTransport,
-        IReactorProcess,
-        IReactorTime,
-    )
-    from twisted.logger import Logger
-
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.replica.fault_gate import Fault
 
 CHILD_START_SECONDS_MAX: Final = 30.0
 """A child process is killed if it has not started its replica within this time."""

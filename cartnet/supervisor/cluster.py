@@ -5,21 +5,22 @@ controlled with the ``supervise`` call, which any replica's port accepts on beha
 all replicas in the same process.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import Any, Final, cast
 
 import msgspec
 from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Network
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX, SUPERVISE_REPLY_SECONDS
+from cartnet.replication.client.interfaces import GroupCalls
 from cartnet.replication.client.survey import (
     NoAnswer,
     has_answer_or_none_is_slow,
@@ -27,28 +28,18 @@ from cartnet.replication.client.survey import (
     probe_port,
     survey,
 )
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
+from cartnet.replication.cluster.topology import Group, Topology, describe_group
 from cartnet.replication.replica.fault_gate import Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
+from cartnet.replication.rpc.arguments import CheckoutReport
 from cartnet.shop.api.calls import SUPERVISE
 from cartnet.shop.api.sender import send_raw
 from cartnet.supervisor.checkout_reports import ReportReply
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Network
-    from cartnet.replication.client.interfaces import GroupCalls
-    from cartnet.replication.cluster.membership_view import (
-        MembershipReport,
-        MembershipView,
-    )
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.rpc.arguments import CheckoutReport
-    from cartnet.supervisor.interfaces import Supervisor
-    from cartnet.supervisor.membership_admin import MembershipAdmin, MembershipChange
-    from cartnet.supervisor.shard_admin import ShardAdmin
-    from cartnet.supervisor.upgrade_admin import UpgradeAdmin
+from cartnet.supervisor.interfaces import Supervisor
+from cartnet.supervisor.membership_admin import MembershipAdmin, MembershipChange
+from cartnet.supervisor.shard_admin import ShardAdmin
+from cartnet.supervisor.upgrade_admin import UpgradeAdmin
 
 STATUS_SECONDS_MAX: Final = 0.5
 """The timeout of the first request for the status of a replica in another process."""

@@ -1,17 +1,12 @@
 """Measures the free space on the disks that hold a shop's data, logs and backups."""
 
-from __future__ import annotations
-
 import os
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final, NamedTuple
 
+from cartnet.base.environment import Environment
 from cartnet.replication.replica.status import DiskStatus
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-    from pathlib import Path
-
-    from cartnet.base.environment import Environment
 
 DISK_FREE_PERCENT_MIN: Final = 10
 """A disk is low on space if less than this share of its bytes or inodes is free."""

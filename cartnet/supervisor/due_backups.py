@@ -1,19 +1,14 @@
 """Remembers since when a backup has been due, across leaders and restarts."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.jobs.base import POLL_SECONDS, Job
+from cartnet.shop.jobs.context import JobContext
 from cartnet.supervisor.alarm_state import AlarmState
-from cartnet.supervisor.health import DueBackups
-
-if TYPE_CHECKING:
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.supervisor.health import ProcessHealth
+from cartnet.supervisor.health import DueBackups, ProcessHealth
 
 _LATE_SECONDS: Final = 10
 """An upload is recorded as due once it is this late. To record every upload would keep

@@ -4,16 +4,19 @@ The replicas are asked over the network, even those in this process. The check
 therefore meets the same obstacles as a request, such as an expired certificate.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
+
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.wait_notice import WaitNotice
 from cartnet.base.manual import cite_manual
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.group import GroupClient
 from cartnet.replication.client.link import (
     NO_ANSWER,
     NOT_RUNNING,
@@ -21,20 +24,12 @@ from cartnet.replication.client.link import (
     THEIRS_EXPIRED,
     UnreachableError,
 )
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.replica.status import Status
 from cartnet.shop.api.calls import STATUS
 from cartnet.shop.api.sender import send
 from cartnet.supervisor.periodic_check import PeriodicCheck
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.topology import Group
 
 WAIT_CHECK_SECONDS: Final = 1.0
 """The pause between two checks that every group has a leader."""

@@ -1,39 +1,35 @@
 """Health checks for a whole process, shown in replica statuses and on the web."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.replication.replica.status import CertificateStatus, Status
+from cartnet.base.environment import Environment
+from cartnet.base.logs.loggers import Logs
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.store import ClientProcess
+from cartnet.replication.replica.status import (
+    BackupStatus,
+    CertificateStatus,
+    DeliveryFailure,
+    OffsiteStatus,
+    Status,
+)
+from cartnet.shop.api.leader_tasks import LeaderTask
 from cartnet.shop.checkout.failures import CheckoutFailures
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.payments.stripe.problems import stops_sales
+from cartnet.shop.settings.calls import FileDifferences
+from cartnet.shop.shards.follower import ShardMap
+from cartnet.supervisor.certificate_expiry import Expiry
 from cartnet.supervisor.checkout_reports import CheckoutReports
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from cartnet.base.environment import Environment
-    from cartnet.base.logs.loggers import Logs
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import ClientProcess
-    from cartnet.replication.replica.status import (
-        BackupStatus,
-        DeliveryFailure,
-        OffsiteStatus,
-    )
-    from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.settings.calls import FileDifferences
-    from cartnet.shop.shards.follower import ShardMap
-    from cartnet.supervisor.certificate_expiry import Expiry
-    from cartnet.supervisor.cluster import Cluster
-    from cartnet.supervisor.disk_space import DiskMonitor
-    from cartnet.supervisor.shop_section_check import ShopSectionCheck
-    from cartnet.supervisor.stalls import StallLog
+from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.disk_space import DiskMonitor
+from cartnet.supervisor.shop_section_check import ShopSectionCheck
+from cartnet.supervisor.stalls import StallLog
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
 """The time for which certificate expiry dates are cached.

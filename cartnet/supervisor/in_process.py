@@ -3,16 +3,16 @@
 Killing a replica simulates a crash.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from msgspec import UNSET
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred, DeferredList, maybeDeferred, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
@@ -23,6 +23,7 @@ from cartnet.base.limits import (
     SUPERVISE_REPLY_SECONDS,
 )
 from cartnet.base.timeouts import observe
+from cartnet.replication.cluster.topology import Group, Topology
 from cartnet.replication.replica.fault_gate import FAULTS, Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.supervisor.interfaces import (
@@ -30,12 +31,6 @@ from cartnet.supervisor.interfaces import (
     ReadLog,
     require_hosted,
 )
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.cluster.topology import Group, Topology
 
 REOPEN_SECONDS_MIN: Final = 1.0
 REOPEN_SECONDS_MAX: Final = 30.0

@@ -1,19 +1,15 @@
 """The interfaces of a supervisor and of the replicas that it hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.objects.store import ClientProcess
-    from cartnet.replication.replica.fault_gate import Fault, FaultGate
-    from cartnet.replication.replica.status import Status
+from cartnet.replication.cluster.topology import Group
+from cartnet.replication.objects.store import ClientProcess
+from cartnet.replication.replica.fault_gate import Fault, FaultGate
+from cartnet.replication.replica.status import Status
 
 type ReadLog = Callable[[str, int], Deferred[list[str]]]
 """A function that reads the last lines of a replica's log file in a thread.

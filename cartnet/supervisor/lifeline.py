@@ -5,8 +5,6 @@ supervisor exits for any reason, and the child then stops. The child writes one 
 file descriptor 3 when its replica has started.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import threading

@@ -1,19 +1,15 @@
 """Merges the backup and certificate statuses that all processes report."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
 import msgspec
 
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.replication.replica.status import (
-        BackupStatus,
-        CertificateStatus,
-        OffsiteStatus,
-    )
+from cartnet.replication.replica.status import (
+    BackupStatus,
+    CertificateStatus,
+    OffsiteStatus,
+)
 
 BACKUP_GRACE_SECONDS: Final = 3600
 """The grace period before a due backup counts as overdue, since making one takes time.

@@ -1,34 +1,27 @@
 """Adds and removes replicas by sending requests to their group's leader."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Iterator, Mapping
+from typing import Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
+from cartnet.config.configuration import Configuration
+from cartnet.config.placement import ProcessPlan
+from cartnet.replication.client.interfaces import GroupCalls
 from cartnet.replication.cluster.address import (
     is_loopback,
     normalise_address,
     split,
 )
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
-from cartnet.replication.cluster.membership_view import MembershipReport
-from cartnet.replication.cluster.topology import slot_of
+from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
+from cartnet.replication.cluster.topology import Group, slot_of
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.calls import ADD_REPLICA, MEMBERS, REMOVE_REPLICA
 from cartnet.shop.api.sender import send
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.client.interfaces import GroupCalls
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.shop.pictures.replicated_store import ReplicatedStore
+from cartnet.shop.pictures.replicated_store import ReplicatedStore
 
 _REPEATS_AFTER_TIMEOUT: Final = 4
 

@@ -4,19 +4,15 @@ The previous release created its shops without a minimum version, and its leader
 raise it by themselves. This release's handlers rely on it, even during an upgrade.
 """
 
-from __future__ import annotations
+from typing import Final, override
 
-from typing import TYPE_CHECKING, Final, override
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
+from cartnet.shop.shards.release_gate import ReleaseGate
 from cartnet.supervisor.periodic_check import PeriodicCheck
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.shop.shards.release_gate import ReleaseGate
 
 RETRY_SECONDS: Final = 3.0
 

@@ -4,10 +4,9 @@ The operator's page, ``/metrics`` and the alerts all get this list from
 :func:`find_problems`.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Iterable, Sequence
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -16,16 +15,12 @@ from cartnet.base.manual import cite_manual
 from cartnet.config.notifications import PREFIX
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.replica.status import CertificateStatus, DiskStatus, Status
 from cartnet.shop.notifications.backlog import MAIL_BACKLOG_SECONDS
 from cartnet.shop.payments.stripe.problems import stops_sales
 from cartnet.supervisor.disk_space import DiskSpace
 from cartnet.supervisor.maintenance import merge_backups, merge_offsite
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.replication.replica.status import CertificateStatus, DiskStatus, Status
-    from cartnet.supervisor.shard_admin import ShardSummary
+from cartnet.supervisor.shard_admin import ShardSummary
 
 DISK_RECOVERED_FACTOR: Final = 1.25
 """A low-disk problem ends once the free space is this many times the minimum."""

@@ -1,23 +1,27 @@
 """Lists and changes the shop's shards, by calling the balancers' leader."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import deferLater
 
+from cartnet.base.environment import Network
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
+from cartnet.config.placement import ProcessPlan
+from cartnet.replication.client.interfaces import GroupCalls
 from cartnet.replication.client.survey import (
     NoAnswer,
     has_answer_or_none_is_slow,
     survey,
 )
 from cartnet.replication.cluster.address import PORT_MAX, join, split
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import VACANT, shard_order
 from cartnet.shop.accounts.calls import LOCATE
 from cartnet.shop.api.call import BoundCall
@@ -34,19 +38,9 @@ from cartnet.shop.shards.calls import (
     OPEN_SHARD,
     ShardList,
 )
+from cartnet.shop.shards.follower import ShardMap
 from cartnet.supervisor.membership_admin import require_usable_address
 from cartnet.supervisor.shard_launcher import is_port_free
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Network
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.client.interfaces import GroupCalls
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.shop.shards.follower import ShardMap
 
 OPENING_SECONDS_MAX: Final = 10.0
 """The longest that ``add-shard`` or ``open-shard`` waits for the shard to open."""

@@ -3,33 +3,27 @@
 Such shards are in the shard map, but not in the configuration file.
 """
 
-from __future__ import annotations
-
 import socket
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred, DeferredList, DeferredLock
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.manual import cite_manual
+from cartnet.config.placement import ProcessPlan
 from cartnet.replication.cluster.address import split
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.storage.claims import discard_if_unformed
 from cartnet.replication.storage.owner import Owner
 from cartnet.replication.storage.traces import START_EMPTY_SUFFIX
+from cartnet.shop.shards.follower import ShardMap
 from cartnet.shop.shards.missing_shards import shards_with_files
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.shop.shards.follower import ShardMap
-    from cartnet.supervisor.interfaces import Supervisor
+lazy from cartnet.supervisor.interfaces import Supervisor
 
 LEADER_RETRY_SECONDS: Final = 1.0
 """The interval at which a host without a shard's files looks for the shard's leader."""

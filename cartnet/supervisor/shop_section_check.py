@@ -3,18 +3,23 @@
 A customer's terms of sale would then depend on which process serves the request.
 """
 
-from __future__ import annotations
-
 import socket
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, override
+from typing import override
+
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import gather
+from cartnet.config.placement import ProcessPlan
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.shop.api.sender import send
 from cartnet.shop.settings.calls import (
     COMPARE_FILE_SETTINGS,
@@ -25,15 +30,6 @@ from cartnet.shop.settings.calls import (
 from cartnet.shop.settings.file_registry import FILE_REPORT_SECONDS
 from cartnet.shop.settings.model import settings_from_file
 from cartnet.supervisor.periodic_check import PeriodicCheck
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.config.placement import ProcessPlan
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.cluster.membership_view import MembershipView
 
 
 class ShopSectionCheck(PeriodicCheck):

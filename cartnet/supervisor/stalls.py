@@ -1,14 +1,11 @@
 """Logs the stalls of this process, and warns if they are frequent."""
 
-from __future__ import annotations
-
 from collections import deque
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from twisted.logger import Logger
+from twisted.logger import Logger
 
-    from cartnet.base.environment import Stopwatch
+from cartnet.base.environment import Stopwatch
 
 LONG_STALL_SECONDS: Final = 1.0
 """Shorter stalls are not reported, because customers hardly notice them."""

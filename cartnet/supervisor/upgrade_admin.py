@@ -4,30 +4,24 @@ An upgrade is finished once the shop refuses the processes of every older releas
 then on, no feature has to wait for them, or leave anything out for their sake.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.settings.shop_currency import fetch_versions
+from cartnet.shop.shards.release_gate import ReleaseGate
 from cartnet.supervisor.periodic_check import PeriodicCheck
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.shards.release_gate import ReleaseGate
 
 UPGRADE_CHECK_SECONDS: Final = 3.0
 """The pause between two checks, for as long as an upgrade may be unfinished."""

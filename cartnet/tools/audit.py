@@ -1,20 +1,15 @@
 """Writes an audit log entry for commands that read or replace a whole shop."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.base.logs.loggers import append_audit_record
 from cartnet.tools.progress import warn
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
 
 
 @contextmanager

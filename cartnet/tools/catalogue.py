@@ -1,15 +1,16 @@
 """``cartnet import-catalog`` and ``cartnet export-catalog``."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 import tempfile
+from argparse import Namespace
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from datetime import datetime
 from os import urandom  # noqa: TID251 (commands use the real system)
-from typing import IO, TYPE_CHECKING, Any, Final, override
+from pathlib import Path
+from typing import IO, Any, Final, override
 from zoneinfo import ZoneInfo
 
 import msgspec
@@ -17,6 +18,7 @@ import msgspec
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
+from cartnet.config.configuration import Configuration
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.fields.options import with_layout
 from cartnet.importer.importer import (
@@ -27,7 +29,7 @@ from cartnet.importer.importer import (
     list_items_after,
     read_plan,
 )
-from cartnet.importer.plan.comparison import SIMILAR_ID
+from cartnet.importer.plan.comparison import SIMILAR_ID, Summary
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.plan.report import (
     Report,
@@ -41,6 +43,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.shop.api.calls import GET_SHOP_ID
 from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue.calls import GET_ITEMS
+from cartnet.shop.catalogue.results import Imported
 from cartnet.tools.line_client import LineTransport
 from cartnet.tools.operator_client import (
     OperatorClient,
@@ -50,15 +53,6 @@ from cartnet.tools.operator_client import (
 )
 from cartnet.tools.progress import show, warn
 from cartnet.web.files.plan_runners import PlanHost
-
-if TYPE_CHECKING:
-    from argparse import Namespace
-    from collections.abc import Awaitable, Callable, Iterator
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.importer.plan.comparison import Summary
-    from cartnet.shop.catalogue.results import Imported
 
 _WORKBOOK_SUFFIXES: Final = (".xlsx", ".xlsm", ".xlsb", ".xls", ".ods", ".numbers")
 

@@ -1,7 +1,5 @@
 """``cartnet certs``: creates a certificate authority and TLS certificates."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable

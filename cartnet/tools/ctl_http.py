@@ -3,8 +3,6 @@
 The commands and their output are the same as on the admin port.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, NoReturn
 

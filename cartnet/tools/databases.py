@@ -4,8 +4,6 @@ The connections are read-only. They take no lock that would block a running repl
 never checkpoint its write-ahead log.
 """
 
-from __future__ import annotations
-
 import importlib
 import re
 from collections.abc import Iterator

@@ -1,10 +1,9 @@
 """Connects the operator's client to the HTTP API of a console (the web server)."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import Any, Final, cast
 from urllib.parse import quote, urlencode
 
 import msgspec
@@ -25,18 +24,18 @@ from cartnet.base.http_failures import unwrap_error
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.base.timeouts import pause
 from cartnet.ops.errors import ToolError
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.address import PORT_MAX
 from cartnet.server.command_reactor import run_reactor
 from cartnet.shop.accounts.calls import LOGIN, LOGOUT
-from cartnet.tools.operator_client import Interrupted, OperatorClient
+from cartnet.shop.api.call import BoundCall
+from cartnet.tools.operator_client import (
+    CallResult,
+    Interrupted,
+    OperatorClient,
+    Retries,
+)
 from cartnet.web.http.routes import PREFIX, ROUTES
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
-
-    from cartnet.ops.operator_login import OperatorPassword
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.tools.operator_client import CallResult, Retries
 
 type ConsoleClient = OperatorClient[HttpTransport]
 

@@ -1,27 +1,23 @@
 """Blocking connections to balancers over the line protocol, for one-off commands."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from collections import deque
 from collections.abc import Sequence
 from contextlib import nullcontext
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base.limits import LINE_BYTES_MAX, SLOW_HOST_SECONDS_MAX
+from cartnet.config.configuration import Configuration
 from cartnet.replication.cluster.address import is_loopback, split
+from cartnet.replication.cluster.tls_settings import TlsSettings
+from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.rpc.replies import BadReply, Reply, decode_reply
 from cartnet.replication.rpc.tls.pem import for_replica
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.tls_settings import TlsSettings
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.tools.operator_client import CallResult
+lazy from cartnet.shop.api.call import BoundCall
+lazy from cartnet.tools.operator_client import CallResult
 
 CONNECT_SECONDS_MAX: Final = 3.0
 

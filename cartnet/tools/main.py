@@ -1,7 +1,5 @@
 """The entry point of the ``cartnet`` command."""
 
-from __future__ import annotations
-
 import argparse
 import gc
 import os

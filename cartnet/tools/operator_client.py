@@ -5,31 +5,25 @@ It logs in, and retries after transient errors. Its transport is HTTP
 (:mod:`cartnet.tools.line_client`), which blocks and runs under :func:`run_blocking`.
 """
 
-from __future__ import annotations
-
 import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence, Sized
+from contextlib import nullcontext
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, Literal, Protocol
+from pathlib import Path
+from typing import Any, Final, Literal, Protocol
 
 import msgspec
+lazy from twisted.internet.defer import DeferredLock
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword, operator_password
 from cartnet.shop.accounts.calls import GET_RIGHTS, LOGIN
 from cartnet.shop.api.call import BoundCall
 from cartnet.tools.line_client import LineTransport
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence, Sized
-    from contextlib import nullcontext
-    from pathlib import Path
-
-    from twisted.internet.defer import DeferredLock
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.tools.http_client import HttpTransport
+lazy from cartnet.tools.http_client import HttpTransport
 
 STALL_SECONDS_MAX: Final = 30.0
 """The time limit for retries without progress, not counting rate limits."""

@@ -1,7 +1,5 @@
 """Shows a command's current step and its warnings on standard error."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress

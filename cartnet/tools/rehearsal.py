@@ -1,15 +1,9 @@
 """Keeps commands from contacting outside services on behalf of a rehearsal."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from cartnet.config.configuration import Configuration
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops.errors import ToolError
 from cartnet.ops.rehearsal import ask_database, is_unreadable, with_rehearsal
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
 
 
 def is_rehearsal(configuration: Configuration) -> bool | None:

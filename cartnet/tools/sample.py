@@ -1,19 +1,15 @@
 """``cartnet sample``: asks the web server to load or remove the sample catalogue."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.ops.operator_login import OperatorPassword
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.tools.http_client import console_client, run_and_close
 from cartnet.web.files.sample.handlers import SAMPLE, SampleStatus
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
 
 _RESPONSE_SECONDS: Final = 120.0
 

@@ -4,12 +4,11 @@ In this module, ``minutes`` is None for ``--quick``, with which the seed decides
 long the faults last.
 """
 
-from __future__ import annotations
-
+import argparse
 import gc
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from hashlib import sha256
 from multiprocessing import get_context, parent_process
@@ -17,7 +16,7 @@ from pathlib import Path
 from shlex import quote
 from signal import SIG_IGN, SIGINT, signal
 from threading import Thread
-from typing import TYPE_CHECKING, Final, TextIO
+from typing import Final, TextIO
 
 from cartnet.base.limits import GC_THRESHOLD_OBJECTS
 from cartnet.ops.errors import INTERRUPTED, ToolError
@@ -25,10 +24,6 @@ from cartnet.verification.simulator.options import SimulationOptions, draw, draw
 from cartnet.verification.simulator.release import load
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
-
-if TYPE_CHECKING:
-    import argparse
-    from collections.abc import Sequence
 
 
 class UsageError(ToolError):

@@ -1,7 +1,5 @@
 """``cartnet translations``: creates, updates and checks ``.po`` files."""
 
-from __future__ import annotations
-
 import io
 import re
 from collections.abc import Iterator, Sequence

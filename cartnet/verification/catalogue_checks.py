@@ -1,18 +1,14 @@
 """Checks the catalogue's stored size and its import jobs against their rows."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.ops.output import count
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.size import CatalogueSize
 from cartnet.shop.catalogue.tables import CatalogueRow, ImportJobRow
-
-if TYPE_CHECKING:
-    from cartnet.verification.report import ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 _PAGE_ROWS: Final = 2_000
 

@@ -1,17 +1,12 @@
 """Checks invariant P7: a disputed amount is not also refunded or due for refund."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator, Sequence
+from typing import Final
 
 from cartnet.ops.output import count
 from cartnet.shop.refunds.failures import DISPUTE_LOST, is_dispute
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.verification.report import ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 _ORDERS: Final = (
     "SELECT order_index FROM disputes UNION SELECT order_index FROM refunds"

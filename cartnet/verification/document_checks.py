@@ -3,19 +3,14 @@
 The checks read the stored JSON, and share no arithmetic with the code that writes it.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
 
 from cartnet.ops.output import count
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-
-    from cartnet.verification.report import CheckReport, ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import CheckReport, ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 Amounts = Counter[tuple[str | None, str]]
 """Amounts by ``(tax rate, "net" or "tax")``. The rate is None for the untaxed part."""

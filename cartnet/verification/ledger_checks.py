@@ -8,20 +8,15 @@ again. If the shop can repair a difference without using a number twice, the rep
 lists it as a note, not as a problem.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, NamedTuple
 
 from cartnet.ops.output import count
 from cartnet.shop.documents.results import LEGACY_SERIES, TEST_SERIES
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-
-    from cartnet.verification.report import CheckReport, ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import CheckReport, ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 
 class _Entry(NamedTuple):

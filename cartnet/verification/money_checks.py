@@ -1,9 +1,7 @@
 """Checks totals, refunds and the uses of discount codes (guarantee S8)."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from cartnet.ops.output import count
 from cartnet.replication.objects.tables import Tables
@@ -11,12 +9,8 @@ from cartnet.shop.checkout.tables import PartialRestockRow
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.verification.report import ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 
 def check_orders(shard: ReplayedGroup, section: ReportSection) -> None:

@@ -1,9 +1,8 @@
 """Checks swaps, and the units that exchanges restock (guarantees S7 and S8)."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Iterator
+from typing import Final
 
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
@@ -16,14 +15,9 @@ from cartnet.shop.orders.swap_history.reads import (
     lines_before,
 )
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
-from cartnet.shop.orders.tables import OrderRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.shop.orders.tables import OrderLineRow
-    from cartnet.verification.report import ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.shop.orders.tables import OrderLineRow, OrderRow
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 _HAS_CHANGES: Final = (
     "swapped IS NOT NULL OR exchanged IS NOT NULL OR (group_id, order_index) IN"

@@ -1,20 +1,15 @@
 """Checks that orders, payments, events and restocks are consistent (guarantee S8)."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from cartnet.base.limits import ENTRIES_LOST_MAX
 from cartnet.ops.output import count
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.verification.report import ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 SUCCESSOR_CHECKS: Final = (
     (

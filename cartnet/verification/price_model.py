@@ -4,8 +4,6 @@ It shares no code with the shop. Items, sales, codes and settings are dicts with
 field names of the API. An item has its stored prices, unless a function says otherwise.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

@@ -1,16 +1,12 @@
 """The report of ``cartnet check``: one line per guarantee, followed by its findings."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.escapes import one_line
 from cartnet.base.limits import CHECK_FINDINGS_SHOWN_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
 
 SAFETY: Final = {
     "S1": "durable",

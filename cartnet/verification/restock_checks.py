@@ -1,17 +1,13 @@
 """Checks the units that refunds have put back into stock (guarantees S7 and S8)."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.tables import PartialRestockRow
 from cartnet.shop.refunds.restocks import list_partial
-
-if TYPE_CHECKING:
-    from cartnet.verification.report import ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 _INVENTORY_CHECKS: Final = (
     (

@@ -3,12 +3,11 @@
 It compares the shards, the inventory group and the username-to-shard directory.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby, pairwise
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cartnet.base import versions
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
@@ -23,11 +22,7 @@ from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.pricing.order_prices import decode_breakdown, encode_breakdown
 from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.rules import all_shards
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from cartnet.verification.report import ReportSection
+from cartnet.verification.report import ReportSection
 
 
 @dataclass(frozen=True)

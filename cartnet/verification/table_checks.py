@@ -4,11 +4,11 @@ The checks cover guarantees S6 to S9, B1 to B4, P7 and W1. They need only each g
 state tables, at the newest format version.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 from cartnet.ops.output import count
+from cartnet.replication.cluster.topology import Topology
 from cartnet.verification import (
     catalogue_checks,
     dispute_checks,
@@ -21,13 +21,8 @@ from cartnet.verification import (
     shop_checks,
     withdrawal_checks,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.verification.report import CheckReport
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import CheckReport
+from cartnet.verification.shop_checks import ReplayedGroup
 
 GUARANTEES: Final = ("S6", "S7", "S8", "S9", "B1", "B2", "B3", "B4", "P7", "W1")
 """The report sections that :func:`check` fills in."""

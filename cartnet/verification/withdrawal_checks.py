@@ -3,17 +3,12 @@
 Each of them gets an acknowledgement by mail, or that mail is listed as undelivered.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from cartnet.ops.output import count
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.verification.report import ReportSection
-    from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.report import ReportSection
+from cartnet.verification.shop_checks import ReplayedGroup
 
 _UNACKNOWLEDGED: Final = (
     "SELECT w.withdrawal, w.mail_problem, t.task IS NOT NULL FROM withdrawals w"

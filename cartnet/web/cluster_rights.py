@@ -1,21 +1,16 @@
 """Checks that a session has the ``cluster`` permission."""
 
-from __future__ import annotations
+from collections.abc import Mapping
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.cluster.topology import Topology
 from cartnet.shop.routing.rights import RightsChecker
 from cartnet.shop.sessions.tokens import hash_token
 from cartnet.shop.shards.clients import ShardClients
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.shop.shards.follower import ShardMap
+from cartnet.shop.shards.follower import ShardMap
 
 OPERATOR_CONFIRM_SECONDS_MAX: Final = 1.0
 """The time to wait for the inventory group to confirm an operator's session. After

@@ -1,14 +1,18 @@
 """Assembles, starts and stops the console (web server) of one process."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
+from twisted.internet.interfaces import IListeningPort
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.resources import resource
+from cartnet.config.configuration import Configuration
 from cartnet.config.demo_defaults import DEMO_NAME
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
@@ -16,8 +20,11 @@ from cartnet.shop.assembly.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
+from cartnet.shop.pictures.library import PictureLibrary
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.visits.tally import VisitTally
+from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.health import ProcessHealth
 from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.dispatcher import ConsoleDispatcher
 from cartnet.web.files.catalogue import CatalogueFileHandlers
@@ -38,19 +45,6 @@ from cartnet.web.websocket.live_carts import LiveCarts
 from cartnet.web.websocket.server import WebSocketServer
 from cartnet.web.woocommerce.api import WooCommerceApi
 from cartnet.web.woocommerce.approval import AppApproval
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from twisted.internet.interfaces import IListeningPort
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.pictures.library import PictureLibrary
-    from cartnet.supervisor.cluster import Cluster
-    from cartnet.supervisor.health import ProcessHealth
 
 
 class Console:

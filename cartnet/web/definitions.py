@@ -1,7 +1,5 @@
 """Defines the API calls that only the web server offers, not the replicas' ports."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 from msgspec import Meta

@@ -1,46 +1,42 @@
 """Dispatches the API calls that reach the web server by HTTP or WebSocket."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol, cast
+from typing import Any, Final, Protocol, cast
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred, DeferredLock
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError, Code
 from cartnet.base.timeouts import observe, with_timeout
 from cartnet.replication.cluster.topology import describe_group
-from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.replication.replica.interfaces import (
+    Caller,
+    Sink,
+    Subscription,
+    WatchResult,
+)
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.results import Session
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from cartnet.shop.api.audit import Audit
-from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.responses import Done, LogTail
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
+from cartnet.shop.assembly.router import Router
+from cartnet.shop.payments.results import StripeStatus
+from cartnet.shop.shards.calls import AddShardArgs
+from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
 from cartnet.web import definitions as calls
+from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.definitions import CONSOLE_CALLS
-from cartnet.web.report import ShardsReport
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.replica.interfaces import Caller, Sink, Subscription
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.call import Call
-    from cartnet.shop.api.request_context import Handler
-    from cartnet.shop.assembly.router import Router
-    from cartnet.shop.payments.results import StripeStatus
-    from cartnet.shop.shards.calls import AddShardArgs
-    from cartnet.supervisor.cluster import Cluster
-    from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary
-    from cartnet.web.cluster_rights import ClusterAuthorizer
-    from cartnet.web.report import ClusterReport, EventKind, HistoryReport
-
+from cartnet.web.report import ClusterReport, EventKind, HistoryReport, ShardsReport
 
 type CallListener = Callable[[str, float, Code | None], None]
 """A callback that receives each finished call's name, duration in seconds and error

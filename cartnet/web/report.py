@@ -1,7 +1,5 @@
 """The structs of a cluster report, which the operator's page displays."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

@@ -3,7 +3,6 @@
 # fmt: off
 # ruff: noqa: E501 (one line for each outline)
 
-from __future__ import annotations
 
 from math import atan2, cos, sin
 from random import Random

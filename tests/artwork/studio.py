@@ -4,8 +4,6 @@ A surface is a grid of points, in pixels of an 800-pixel picture: x points right
 from the camera and z up. Its cells are shaded and painted from back to front.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Translations, the owner's own catalogues, and the formats of each locale."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The clock that stands still while its process is stalled."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Probable spellings of one option or value."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.spellings import (

@@ -1,7 +1,5 @@
 """Benchmark cartnet against PostgreSQL and etcd: ``python -m tests.benchmark``."""
 
-from __future__ import annotations
-
 import argparse
 import shutil
 from collections.abc import Iterator

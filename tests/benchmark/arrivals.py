@@ -4,8 +4,6 @@ One server sends cached item pages to arrivals from Google, alternately with sta
 off and on. Each advert's click has an id of its own, as in reality.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

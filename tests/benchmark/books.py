@@ -6,8 +6,6 @@ one replica per group or on PostgreSQL. Meanwhile a customer places one order af
 another, and the time of each checkout is measured.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from collections.abc import Callable, Iterator

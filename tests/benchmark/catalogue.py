@@ -5,8 +5,6 @@ are then started and measured in turn. Customers first buy 1,000 popular items. 
 they choose among all items with equal probability, which is the worst case for caches.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import itertools

@@ -5,8 +5,6 @@ and its end are both scheduled, and the delays are counted from the scheduled se
 The watched item pages are requested beforehand, so that they are cached.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

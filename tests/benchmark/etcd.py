@@ -4,8 +4,6 @@ The clients implement just enough gRPC and HTTP/2, so that they cost about as mu
 cartnet's clients. They ignore etcd's first ping, so it sends no further ones.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,7 +1,5 @@
 """Benchmarks of startup, failover, snapshots, idling and WebSockets."""
 
-from __future__ import annotations
-
 import itertools
 import re
 import time

@@ -1,7 +1,5 @@
 """Collects the measurements and formats them as a Markdown table."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from statistics import median
 from typing import NamedTuple

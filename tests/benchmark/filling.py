@@ -8,8 +8,6 @@ This file runs as a script, with the measured source tree first on ``PYTHONPATH`
 because only that tree's code knows its file format. It therefore imports no test code.
 """
 
-from __future__ import annotations
-
 import importlib
 import json
 import os

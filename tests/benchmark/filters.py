@@ -6,8 +6,6 @@ pages. In the rows marked "sold out", the variant sells out or returns, so that 
 must also collect the list's option values again.
 """
 
-from __future__ import annotations
-
 import argparse
 import csv
 import time

@@ -12,8 +12,6 @@ call is a function starting, or resuming after ``await`` or ``yield``.
 This file also runs against the last release, so it imports only what both have.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

@@ -5,8 +5,6 @@ Each round starts a process that runs only the indexer on it, with real threads 
 files, until the index is ready. ``TMPDIR`` must be on the disk to be measured.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

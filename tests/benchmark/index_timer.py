@@ -4,8 +4,6 @@ This file runs as a script, with the measured source tree first on ``PYTHONPATH`
 therefore imports no test code.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import time

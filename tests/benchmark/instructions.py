@@ -9,8 +9,6 @@ still. After each batch, it leaps by half a minute, so that every background job
 once. To see the remaining noise, compare this checkout with itself: --against .
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import os

@@ -1,7 +1,5 @@
 """Starts a shop in the layouts that owners run, with the settings of a public shop."""
 
-from __future__ import annotations
-
 import compileall
 import io
 from collections.abc import Iterator, Mapping

@@ -7,8 +7,6 @@ npm installs Lighthouse in .venv/lighthouse. Everything else runs in a network n
 that has only loopback, which needs root.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import json

@@ -1,7 +1,5 @@
 """Lightweight load generators: plain sockets with one request in flight each."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import random

@@ -5,8 +5,6 @@ orders. One of them uploads with the default settings. It then takes more orders
 killed under load. It is restored once from its rounds, and once from a new base.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import shutil

@@ -6,8 +6,6 @@ has its own number, id, times and document numbers. Wherever an order's texts co
 own, and the last ones are from yesterday.
 """
 
-from __future__ import annotations
-
 from contextlib import closing
 from datetime import UTC, date, datetime, timedelta
 from typing import Any, Final

@@ -5,8 +5,6 @@ and it is copied to PostgreSQL. A page has 100 orders. The time of its count is 
 of ``page_orders`` for one order number, so it includes finding the first sort key.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import time

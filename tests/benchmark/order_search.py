@@ -5,8 +5,6 @@ invoiced and shipped. The shop is then stopped, and filled with copies of them. 
 indexes these after its next start, as it does after an upgrade.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from base64 import b64encode

@@ -7,8 +7,6 @@ the sources of 90. By default, every order lies within those 90 days, which is t
 dearest case.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from collections.abc import Callable, Iterator, Sequence

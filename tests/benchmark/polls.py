@@ -5,8 +5,6 @@ whose invoices all have the same date. Then 40 orders are reopened, and an app a
 ``status=processing``.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 from base64 import b64encode

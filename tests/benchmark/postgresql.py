@@ -4,8 +4,6 @@ Where the work differs, PostgreSQL does less: it checks no session, answers an a
 one number instead of the whole cart, and uses Unix sockets.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Reads the CPU and memory use of processes from /proc, and describes the machine."""
 
-from __future__ import annotations
-
 import os
 import platform
 import resource

@@ -11,8 +11,6 @@ it includes the background jobs. On PostgreSQL, the database's processes have a 
 of their own, and the indexing of orders counts only if it falls within a round.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import socket

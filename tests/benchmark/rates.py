@@ -1,7 +1,5 @@
 """The throughput benchmarks, run on each system in turn."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cache

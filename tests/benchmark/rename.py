@@ -6,8 +6,6 @@ exit status is 1 if a price changes, or if an order that no failover affects tak
 than a second.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import time

@@ -6,8 +6,6 @@ rare and unknown ones. All are made of 70 syllables, so far more of them resembl
 other than in a real language.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from collections.abc import Callable, Iterator

@@ -9,8 +9,6 @@ An order has three lines. Each shard has one replica, which leaves more CPU time
 orders and makes no difference to the inventory's three replicas.
 """
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Iterator
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """cartnet as a benchmarked system: any checkout on replicas, or on PostgreSQL."""
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -6,8 +6,6 @@ SIGUSR2 moves the clocks forward, so that every background job takes its turn. S
 stop, because their cost depends on the stored data and has a limit of its own.
 """
 
-from __future__ import annotations
-
 import signal
 import sys
 import time

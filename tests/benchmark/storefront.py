@@ -1,7 +1,5 @@
 """Fills a running shop with a synthetic catalogue, and lists the paths of its pages."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Sequence
 from dataclasses import dataclass

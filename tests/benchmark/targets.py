@@ -7,8 +7,6 @@ its loads one after the other. The clients are on loopback, so no rate limit app
 Idle memory is that of this checkout alone, in the layout that ``cartnet init`` writes.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -6,8 +6,6 @@ each checkout is measured. For a public file with 41,112 rows, concatenate the s
 files in github.com/MirzaAreebBaig/Woocommerce-US-ZipCodes-TaxRates.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Checks that the sweep leaves no operation untimed, and that it measures rightly."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The workloads, and the interface that each measured system implements."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Checks a page for overflow, small targets and the violations that axe finds."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from playwright.sync_api import Page

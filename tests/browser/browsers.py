@@ -1,7 +1,5 @@
 """Helpers for browser contexts, their logged errors, and test data in the shop."""
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """A shop on a busy day, with orders in most states and several warnings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path

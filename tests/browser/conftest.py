@@ -4,8 +4,6 @@ Both stop after this package's last test, because an idle cluster still uses a t
 a CPU core.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A German shop with two tax rates, and the steps to place and refund its orders."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

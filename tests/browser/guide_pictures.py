@@ -1,7 +1,5 @@
 """Follows the pages of ``docs/owner/`` in a new shop, and retakes their pictures."""
 
-from __future__ import annotations
-
 import tempfile
 from datetime import UTC, datetime, timedelta
 from io import BytesIO

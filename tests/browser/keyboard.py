@@ -4,8 +4,6 @@ Playwright's own ``focus``, ``press`` and ``press_sequentially`` do not wait unt
 element can take the focus. On a busy machine the keys then go somewhere else.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from playwright.sync_api import Locator, Page

@@ -1,7 +1,5 @@
 """Helps to measure how far the checkout shifts while it loads."""
 
-from __future__ import annotations
-
 QUOTE = "**/api/v1/cart/quote"
 SUM_SHIFTS = """
     window.shift = 0;

@@ -1,7 +1,5 @@
 """Helpers for the More menu of the operator's pages."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

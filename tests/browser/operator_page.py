@@ -1,7 +1,5 @@
 """Helpers that log in to the operator's page, inspect it and send commands from it."""
 
-from __future__ import annotations
-
 import io
 import json
 import re

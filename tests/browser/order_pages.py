@@ -1,7 +1,5 @@
 """Finds and presses things on the operator's pages of orders."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Retakes the pictures in ``docs/images``, on a cluster of its own."""
 
-from __future__ import annotations
-
 import tempfile
 from io import BytesIO
 from pathlib import Path

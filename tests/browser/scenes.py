@@ -1,7 +1,5 @@
 """Scenes: functions that bring a page to each view and state of the shop."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from typing import Any, Final

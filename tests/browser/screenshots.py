@@ -4,8 +4,6 @@
 The screenshots are for visual inspection; no test compares them.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Finds, fills and saves the fields of the Settings page."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from playwright.sync_api import Locator, Page, expect

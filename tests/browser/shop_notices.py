@@ -1,7 +1,5 @@
 """The line of notices about the whole shop, on the operator's page."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Locator, Page
 
 

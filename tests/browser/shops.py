@@ -1,7 +1,5 @@
 """Two sample shops, one in Germany and one in New York, and steps of their checkout."""
 
-from __future__ import annotations
-
 import json
 import sys
 import time

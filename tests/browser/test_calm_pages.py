@@ -1,7 +1,5 @@
 """The operator's pages offer few buttons, and name variants and pre-orders clearly."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from playwright.sync_api import expect

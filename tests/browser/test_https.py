@@ -1,7 +1,5 @@
 """Chromium shops over HTTPS: at an ``ssl:`` port, and through nginx."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,8 +1,6 @@
 # ruff: noqa: RUF001 (these tests are about look-alike digits and letters)
 """Input fields accept the same formats as imported files, and reject ambiguous text."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import quote
 

@@ -1,7 +1,5 @@
 """The keyboard actions wait for their controls, and the other tests use them."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

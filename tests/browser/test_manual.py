@@ -1,7 +1,5 @@
 """An owner reaches the manual from her pages, and reads it on any screen."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

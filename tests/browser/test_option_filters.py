@@ -1,7 +1,5 @@
 """Filters by size and colour in a German shop, with and without scripts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

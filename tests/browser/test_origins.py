@@ -1,7 +1,5 @@
 """Chromium lets a listed site call the API, and never with the shop's cookie."""
 
-from __future__ import annotations
-
 import threading
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer

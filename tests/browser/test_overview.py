@@ -1,7 +1,5 @@
 """The owner's overview and the line of shop notices, in a busy shop on a phone."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The guests of the flash sale benchmark make the same requests as Chromium."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,7 +1,5 @@
 """The scripts' side of the rules that the server implements too."""
 
-from __future__ import annotations
-
 from tests.browser.browsers import Browsers
 from tests.browser.operator_page import open_without_bundle
 from tests.browser.storefront.steps import IMPORT

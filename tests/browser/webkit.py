@@ -1,7 +1,5 @@
 """Starts Debian's WebKitGTK, which has Safari's engine, on a virtual screen."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import socket

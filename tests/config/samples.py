@@ -1,7 +1,5 @@
 """The groups of a small, valid configuration file."""
 
-from __future__ import annotations
-
 GROUPS = """
 [balancer]
 replicas = 127.0.0.1:8005

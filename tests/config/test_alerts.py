@@ -1,7 +1,5 @@
 """The ``[alerts]`` section."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.configuration import parse

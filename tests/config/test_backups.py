@@ -1,7 +1,5 @@
 """Tests of the ``[backup]`` section."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.configuration import parse

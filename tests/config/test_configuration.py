@@ -1,7 +1,5 @@
 """Tests of parsing, validating and printing ``cartnet.ini``."""
 
-from __future__ import annotations
-
 import traceback
 from dataclasses import fields
 from pathlib import Path

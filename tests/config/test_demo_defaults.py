@@ -1,7 +1,5 @@
 """Tests of a ``cartnet.ini`` that has no groups, and so takes the demo's."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

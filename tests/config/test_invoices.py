@@ -1,7 +1,5 @@
 """The ``[invoices]`` section."""
 
-from __future__ import annotations
-
 from cartnet.config.configuration import parse
 from cartnet.config.printer import to_ini
 

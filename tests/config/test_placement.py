@@ -1,7 +1,5 @@
 """Tests of which replicas and ports a process runs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from pathlib import Path
 

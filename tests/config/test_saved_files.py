@@ -1,7 +1,5 @@
 """Tests of encodings, line endings and common typing mistakes in ``cartnet.ini``."""
 
-from __future__ import annotations
-
 import codecs
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tests of the ``[shop]`` section."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.currencies import Currency, format_amount

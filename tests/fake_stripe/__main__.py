@@ -7,8 +7,6 @@ To imitate a refund in Stripe's dashboard, send the payment's reference, and an 
         -d amount=500 http://127.0.0.1:12111/v1/refunds
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import signal

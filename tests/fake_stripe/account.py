@@ -1,7 +1,5 @@
 """The state of a Stripe account, as the JSON objects that the API returns."""
 
-from __future__ import annotations
-
 import copy
 import re
 import secrets

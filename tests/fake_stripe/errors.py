@@ -1,7 +1,5 @@
 """The error responses of Stripe's API."""
 
-from __future__ import annotations
-
 
 class RequestError(Exception):
     """An error response of the API.

@@ -1,7 +1,5 @@
 """The payment page, and a dashboard on which one can play the customer's bank."""
 
-from __future__ import annotations
-
 import html
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Decodes Stripe's form encoding, and checks it against the library's types."""
 
-from __future__ import annotations
-
 import re
 import sys
 from types import UnionType

@@ -1,7 +1,5 @@
 """Checks the imitation's answers against the response types of Stripe's library."""
 
-from __future__ import annotations
-
 import pkgutil
 from collections.abc import Iterator
 from typing import Any, ForwardRef, Literal, Union, get_args, get_origin

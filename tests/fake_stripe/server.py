@@ -1,7 +1,5 @@
 """Serves an account's API and pages, and sends its webhooks."""
 
-from __future__ import annotations
-
 import hmac
 import http.client
 import json

@@ -1,7 +1,5 @@
 """Builds and reads CSV files and workbooks for the import tests."""
 
-from __future__ import annotations
-
 import csv
 import io
 import sqlite3

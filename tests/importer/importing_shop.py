@@ -1,7 +1,5 @@
 """Imports files into a whole shop in memory, with the real course of an import."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from io import BytesIO
 from itertools import count

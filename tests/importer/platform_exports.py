@@ -4,8 +4,6 @@ The column titles and notations are those of real exports; the products are inve
 An item is written as its id, its price, and those of its other fields that matter here.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from cartnet.importer.products.prices.sale_dates import start_of_day

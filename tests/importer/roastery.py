@@ -1,7 +1,5 @@
 """WooCommerce exports of a roastery, whose grinds share each bag's stock."""
 
-from __future__ import annotations
-
 from cartnet.shop.catalogue.details import TextField
 from tests.importer.files import csv_text
 

@@ -1,7 +1,5 @@
 """The advice to merge two options that have mostly the same sizes."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.plan.option_spellings import OptionSpellings

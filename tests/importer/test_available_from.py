@@ -1,7 +1,5 @@
 """The time from which an item can be ordered, in imports and exports."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 import pytest

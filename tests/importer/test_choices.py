@@ -1,7 +1,5 @@
 """Choices that share one stock, from WooCommerce's attributes and from a column."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

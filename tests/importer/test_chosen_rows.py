@@ -1,7 +1,5 @@
 """The owner's choices about rows: which to leave out, merge, or split into variants."""
 
-from __future__ import annotations
-
 import random
 from decimal import Decimal
 from pathlib import Path

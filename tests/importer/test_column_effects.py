@@ -1,7 +1,5 @@
 """A column that the report lists as read has an effect, on every platform."""
 
-from __future__ import annotations
-
 import csv
 import io
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """An import keeps the copies of the pictures that it links to."""
 
-from __future__ import annotations
-
 from cartnet.shop.pictures import links
 from tests.web.pages.shop_fixture import PagesTestCase
 

@@ -1,7 +1,5 @@
 """A corrected cell is read as if the file itself had the new text."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from random import Random
 

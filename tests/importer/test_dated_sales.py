@@ -1,7 +1,5 @@
 """An imported sale keeps its exact price, and starts and ends on its dates."""
 
-from __future__ import annotations
-
 from datetime import date, datetime
 
 import pytest

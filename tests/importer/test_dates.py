@@ -1,7 +1,5 @@
 """All uploads read the same forms of a date, and drop no part of a cell."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import UTC, date, datetime, timedelta, timezone
 from zoneinfo import ZoneInfo

@@ -1,7 +1,5 @@
 """Files that add units to the stock."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from io import BytesIO
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """A guessed encoding always comes with sample words, and a choice corrects it."""
 
-from __future__ import annotations
-
 import io
 import sys
 

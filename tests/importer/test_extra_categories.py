@@ -1,7 +1,5 @@
 """An item's further categories in imports and exports."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

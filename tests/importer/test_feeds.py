@@ -1,7 +1,5 @@
 """Product feeds in RSS and Atom."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import pytest

@@ -1,7 +1,5 @@
 """Imported colours for the filters, and warnings about what a file does not say."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.products.colour_words import has_colour_word

@@ -1,7 +1,5 @@
 """A file's tax rate selects the class that has this rate in the shop's own country."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.importer.importing_shop import ImportingShop, texts

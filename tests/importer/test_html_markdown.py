@@ -1,7 +1,5 @@
 """Imported HTML looks the same after the shop has rendered its Markdown."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Compare-at prices, untracked stock, named options and pictures in spreadsheets."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

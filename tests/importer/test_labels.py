@@ -1,7 +1,5 @@
 """Columns that are titled like the product form, and other optional columns."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The remarks, headings and styles around the products of a price list."""
 
-from __future__ import annotations
-
 import io
 import zipfile
 

@@ -1,7 +1,5 @@
 """Different products stay apart, although they share a name or a demo item's id."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.fields.context import ImportOptions

@@ -1,7 +1,5 @@
 """Excel 2 to 4 files are read like other workbooks."""
 
-from __future__ import annotations
-
 import io
 import random
 from decimal import Decimal

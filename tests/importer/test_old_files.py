@@ -1,7 +1,5 @@
 """A file that is out of date undoes neither sales nor the owner's prices."""
 
-from __future__ import annotations
-
 from typing import override
 
 import msgspec

@@ -1,7 +1,5 @@
 """Leaving out a row of a CSV file whose quotation marks do not match."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """A list has a column for each option, such as one for sizes and one for colours."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.fields.columns.headers import parse_column_map

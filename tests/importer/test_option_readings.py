@@ -1,7 +1,5 @@
 """Sizes and colours after an import, and after importing the same products again."""
 
-from __future__ import annotations
-
 import csv
 import io
 from random import Random

@@ -1,7 +1,5 @@
 """Each platform's export gives its items, however it was saved and however often."""
 
-from __future__ import annotations
-
 import csv
 import io
 from contextlib import suppress

@@ -3,8 +3,6 @@
 The column names are those of real exports; the products are invented.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 

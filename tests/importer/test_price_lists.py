@@ -1,7 +1,5 @@
 """Suppliers' lists are laid out for people. No row is dropped or misread silently."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from pathlib import Path
 

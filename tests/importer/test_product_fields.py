@@ -1,7 +1,5 @@
 """Titles, brands, handles and Markdown in imports and exports, and Shopify's files."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Price lists and workbooks give the same items, whichever program wrote them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from decimal import Decimal
 from pathlib import Path

@@ -1,7 +1,5 @@
 """An import warns if it moves items into or out of a group with a sale or a code."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

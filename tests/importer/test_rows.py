@@ -1,7 +1,5 @@
 """The importer's first stage, on tables that are not catalogues."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from io import BytesIO
 

@@ -1,7 +1,5 @@
 """Files that would give wrong prices, weights or texts if they were taken literally."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Filter values and search engines' texts in exports and in repeated imports."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

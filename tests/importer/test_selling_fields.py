@@ -1,7 +1,5 @@
 """Pre-order dates, text fields and the order of variants in imports and exports."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

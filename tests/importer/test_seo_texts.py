@@ -1,7 +1,5 @@
 """Titles and descriptions for search engines, from other platforms' exports."""
 
-from __future__ import annotations
-
 import random
 from contextlib import suppress
 

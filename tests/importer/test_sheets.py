@@ -1,7 +1,5 @@
 """Any table can be imported, once its sheets, header rows and columns are known."""
 
-from __future__ import annotations
-
 import pickle
 
 import pytest

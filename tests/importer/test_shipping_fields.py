@@ -1,7 +1,5 @@
 """Shipping classes and lead times in imports and exports."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Lists as small shops keep them are read correctly, or else get a warning."""
 
-from __future__ import annotations
-
 import io
 import zipfile
 

@@ -1,7 +1,5 @@
 """Realistic price lists and platform exports, each with its expected items."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Numbers that a workbook's format turns into codes."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.rows.shown_cells import FormattedNumber, as_shown_code

@@ -1,7 +1,5 @@
 """Reading and comparing in pieces gives the same result as doing it at once."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from random import Random
 

@@ -1,7 +1,5 @@
 """The cells of suppliers' price lists are read rightly, or with a warning."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 import pytest

@@ -1,7 +1,5 @@
 """An old shop's attributes, short descriptions and tax arrive with its products."""
 
-from __future__ import annotations
-
 from html import escape
 
 import msgspec

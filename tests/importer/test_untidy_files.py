@@ -1,7 +1,5 @@
 """Untidy files are imported, and each decision about them appears in the report."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

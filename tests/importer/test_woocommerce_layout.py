@@ -1,7 +1,5 @@
 """A complete WooCommerce export is still read correctly after a column is deleted."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.fields.columns.column_names import normalise_title

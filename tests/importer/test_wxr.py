@@ -1,7 +1,5 @@
 """Reading WordPress's own export."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from io import BytesIO
 from random import Random

@@ -1,7 +1,5 @@
 """An invented shop's exports from WooCommerce and from WordPress."""
 
-from __future__ import annotations
-
 
 def post(number, title, slug, sku="", *, parent=0, status="publish", old="", base=""):
     meta = "".join(

@@ -1,7 +1,5 @@
 """``cartnet ctl`` against a real admin port."""
 
-from __future__ import annotations
-
 import shutil
 import socket
 import tempfile

@@ -1,7 +1,5 @@
 """The addresses that may receive a login code from the admin port."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.configuration import parse

@@ -1,7 +1,5 @@
 """Places orders in a shop that is copied between the engines, and reads their feed."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """A test shop that is copied from replica files into a database, and back."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 Every statement blocks until its result has arrived, so no two transactions overlap.
 """
 
-from __future__ import annotations
-
 import select
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Runs PgBouncer in front of a database."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Runs real processes on one database, and checks that they survive faults."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64encode
 from collections.abc import Iterator

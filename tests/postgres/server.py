@@ -1,7 +1,5 @@
 """Runs a private PostgreSQL server from the binaries installed on this machine."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """A base class for tests in which the database server loses commits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

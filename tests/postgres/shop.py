@@ -1,7 +1,5 @@
 """The stores of a shop on PostgreSQL. Each instance stands for one process."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial

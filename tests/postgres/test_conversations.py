@@ -1,7 +1,5 @@
 """API clients get the same responses from PostgreSQL as from replicas."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A base class and commands for tests in which two processes share a database."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Coroutine, Iterable
 from typing import Any
 

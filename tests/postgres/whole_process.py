@@ -1,7 +1,5 @@
 """Runs all groups and jobs of a process on a database, without ports."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

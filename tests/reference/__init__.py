@@ -3,8 +3,6 @@
 ``CARTNET_REWRITE=1 pytest tests/test_reference_*.py`` rewrites the pages.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Sequence
 from typing import Final

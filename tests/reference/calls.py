@@ -1,7 +1,5 @@
 """Generates the reference's pages of calls from the calls' definitions."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Sequence

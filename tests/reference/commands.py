@@ -1,7 +1,5 @@
 """Generates ``commands.md`` from the options' help and the admin commands."""
 
-from __future__ import annotations
-
 import argparse
 import re
 import sys

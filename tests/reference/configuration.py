@@ -1,7 +1,5 @@
 """Generates ``configuration.md`` from the annotated fields and their docstrings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -5,8 +5,6 @@ or a method. A test compares the sources with the code, so whoever adds a confli
 explain it in ``CAUSES``, or list it in ``GENERAL`` or ``INTERNAL``.
 """
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The requests of ``examples.md``, in the order in which they run."""
 
-from __future__ import annotations
-
 from dataclasses import KW_ONLY, dataclass
 from typing import Any, Final
 

@@ -4,8 +4,6 @@
 a real shop, and expects the same shortened responses.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import tempfile

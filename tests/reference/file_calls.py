@@ -1,7 +1,5 @@
 """Generates the reference's page of uploads and downloads from the OpenAPI document."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final

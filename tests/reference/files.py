@@ -1,7 +1,5 @@
 """Generates ``files.md`` from the code that reads or writes each file."""
 
-from __future__ import annotations
-
 import csv
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

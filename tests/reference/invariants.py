@@ -1,7 +1,5 @@
 """Generates ``invariants.md`` from the docstrings of the simulator's checks."""
 
-from __future__ import annotations
-
 from importlib import import_module
 from pkgutil import walk_packages
 from typing import Final

@@ -4,8 +4,6 @@ Every public constant that ends in ``_MAX`` is either in ``LISTED`` or, if users
 not know it, in ``internal_limits.txt``.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from functools import cache

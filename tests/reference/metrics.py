@@ -1,7 +1,5 @@
 """Generates ``metrics.md`` from the metrics' help."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, Final
 from unittest.mock import MagicMock

@@ -5,8 +5,6 @@ paragraphs, bullet lists, literal blocks, rubrics, and field lists such as
 ``:column Net, Tax: text``, which become tables.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

@@ -1,7 +1,5 @@
 """Generates ``problems.md`` from the kinds of problem."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

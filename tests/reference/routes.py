@@ -1,7 +1,5 @@
 """Generates ``routes.md``, the index of all HTTP routes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.web.http.routes import PREFIX, ROUTES

@@ -1,7 +1,5 @@
 """The place of each setting on the operator's page, under **Settings**."""
 
-from __future__ import annotations
-
 from typing import Final
 
 PAGES: Final[dict[str, dict[str, str]]] = {

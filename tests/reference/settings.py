@@ -1,7 +1,5 @@
 """Generates ``settings.md`` from the fields of ``Settings``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """Generates ``types.md`` from the structs that the public calls take and return."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import cache
 from typing import Final

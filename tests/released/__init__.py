@@ -9,8 +9,6 @@ therefore run the release, too. The archive names its commit::
 The other archives hold data. They never change, and each release adds its own.
 """
 
-from __future__ import annotations
-
 import atexit
 import shutil
 import tarfile

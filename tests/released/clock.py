@@ -5,8 +5,6 @@
 need the date on which those files were written.
 """
 
-from __future__ import annotations
-
 import runpy
 import sys
 import time

@@ -7,8 +7,6 @@ Prose, such as an error message or a help text, may be reworded. It must keep it
 (``error:`` or ``cartnet:``), and every option, name and number that it mentions.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ not_found``, ``! 404 not_found``, ``! closed 1009``, or a command's exit status 
 of its error message, as in ``! 1 is in use``.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from pathlib import Path

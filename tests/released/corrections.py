@@ -12,8 +12,6 @@ A request that cannot be completed ends its conversation, and cannot be declared
 the conversation so that both sides can go on, for example by setting the old default.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import astuple

@@ -1,7 +1,5 @@
 """Reads the calls and routes that a manual documents in ``reference/``."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -5,8 +5,6 @@
 after reopening these files. The archive never changes.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 import sys

@@ -1,7 +1,5 @@
 """Calls that an operator makes to one process of a mixed cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any

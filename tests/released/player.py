@@ -1,7 +1,5 @@
 """Plays a scripted conversation against a cluster of one version."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

@@ -1,7 +1,5 @@
 """Reduces a response to the documented parts that a program may rely on."""
 
-from __future__ import annotations
-
 import csv
 import http.client
 import io

@@ -1,7 +1,5 @@
 """Starts processes of two releases in one cluster, and asks about their versions."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Hosts that are upgraded one by one while they sell."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The comparison reports breaking changes and ignores additions."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase

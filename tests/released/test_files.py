@@ -1,7 +1,5 @@
 """Today's code reads everything that release 0.1.0 stored."""
 
-from __future__ import annotations
-
 from collections import Counter
 from hashlib import sha256
 from pathlib import Path

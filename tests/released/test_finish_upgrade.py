@@ -1,7 +1,5 @@
 """``finish-upgrade`` shuts out the previous release, which must then look unhealthy."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import closing
 

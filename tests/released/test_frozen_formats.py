@@ -4,8 +4,6 @@ Today's declarations, without those of later versions, must equal the release's 
 a test here fails, give the addition a format version that has not been released.
 """
 
-from __future__ import annotations
-
 import sqlite3
 import tarfile
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The conversations use every name in the interfaces of the latest release."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -3,8 +3,6 @@
 The release gate derives from these annotations when older processes must be shut out.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import Annotated, Literal
 

@@ -1,7 +1,5 @@
 """The previous release's ``cartnet backup`` works, or its user learns what to do."""
 
-from __future__ import annotations
-
 import psycopg
 
 from cartnet import __version__

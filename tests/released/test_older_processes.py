@@ -1,7 +1,5 @@
 """The first use of a new feature shuts out the processes of the previous release."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import ExitStack, closing, nullcontext
 from pathlib import Path

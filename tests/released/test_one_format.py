@@ -1,7 +1,5 @@
 """Only the state machines' rules know a format older than the previous release's."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ That release ran plain SQL for each command. Today's machine is driven only thro
 storage, which caches rows, and applies, flushes and restarts at random moments.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory

@@ -1,7 +1,5 @@
 """The orders that the previous release wrote pass to their customers, or are erased."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

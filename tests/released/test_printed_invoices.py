@@ -7,8 +7,6 @@ browser, and a checkout with a Spanish address. ``labels.json`` has addresses in
 country, with the release's labels.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

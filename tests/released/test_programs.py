@@ -4,8 +4,6 @@ Each conversation is played against two real clusters side by side, one of the r
 and one of today's code. The release's responses are the expected ones.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

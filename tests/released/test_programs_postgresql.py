@@ -1,7 +1,5 @@
 """Programs written for the latest release on PostgreSQL work with today's code."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 The script imports cartnet, and operators may have kept a copy of it.
 """
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A release before the previous one is refused, and its operator learns what to do."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The previous release is replaced host by host, while orders are sold and shipped."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

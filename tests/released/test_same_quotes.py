@@ -1,7 +1,5 @@
 """Random carts are quoted exactly as by the previous release."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

@@ -4,8 +4,6 @@ Its recorded logs provoke every rejection that it could store. The later ones ar
 covered by ``logs/test_same_rows.py``.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from functools import cache

@@ -1,7 +1,5 @@
 """Compares today's conversation with the latest release's."""
 
-from __future__ import annotations
-
 from tests.released.comparison import differences
 from tests.released.conversation import Request, has_outcome
 from tests.released.corrections import is_intended

@@ -1,7 +1,5 @@
 """A minimal blocking WebSocket client (RFC 6455) for the conversations."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import socket

@@ -1,7 +1,5 @@
 """Tests for the reactor that runs a single command."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """A stop waits while its upload makes progress, and marks the folder after a miss."""
 
-from __future__ import annotations
-
 import os
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """A process reports a failed start, and stops its parts in order and in time."""
 
-from __future__ import annotations
-
 import io
 import sys
 from pathlib import Path

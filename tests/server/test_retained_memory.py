@@ -1,7 +1,5 @@
 """A process gives back the memory that hashing passwords took."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """A process stops its reactor once, however many signals it gets."""
 
-from __future__ import annotations
-
 import signal
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for the socket options and name handling of the real network."""
 
-from __future__ import annotations
-
 import socket
 from typing import Any, override
 

@@ -1,7 +1,5 @@
 """A single server skips numbers only after a long interruption without a clean stop."""
 
-from __future__ import annotations
-
 import os
 import sqlite3
 from contextlib import closing

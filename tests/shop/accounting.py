@@ -1,7 +1,5 @@
 """A check of stock conservation in SQL, independent of the product's own check."""
 
-from __future__ import annotations
-
 from cartnet.base.dbapi import Cursor
 
 

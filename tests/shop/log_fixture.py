@@ -1,7 +1,5 @@
 """Applies commands directly to a state machine, as storage would, without Raft."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A balancer with two shards and an inventory, all in memory."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -5,15 +5,13 @@ or lost entries, lost results and lagging members. ``tests/shop/test_memory.py``
 that it keeps the contract of :class:`~cartnet.replication.objects.store.Store`.
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from random import Random
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 from unittest.mock import patch
 
 import msgspec
@@ -22,26 +20,20 @@ from twisted.internet.task import Clock
 from twisted.logger import Logger, LogPublisher
 
 from cartnet.base import versions
-from cartnet.base.environment import Environment
+from cartnet.base.environment import Disk, Environment, Network
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.base.versions import OLDEST_SERVED
-from cartnet.replication.cluster.topology import group_of_addresses
-from cartnet.replication.objects.commands import TimestampedCommand
+from cartnet.replication.cluster.topology import Group, Kind, group_of_addresses
+from cartnet.replication.objects.commands import Command, TimestampedCommand
 from cartnet.replication.objects.group import require_version
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.store import ClientProcess, Versions
 from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import RequestHandler
 from cartnet.replication.storage import apply
 from cartnet.shop.assembly.machines import machine_for
 from tests.databases import machine_cursor
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Disk, Network
-    from cartnet.replication.cluster.topology import Group, Kind
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.replica.interfaces import RequestHandler
-
 
 EPOCH = 1_700_000_000
 PROPOSAL_SECONDS_MAX = 3.0

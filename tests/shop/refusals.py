@@ -1,7 +1,5 @@
 """Makes calls that must fail, and returns their errors."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """A shard and an inventory whose logs a test writes, with the sagas between them."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.config.shop import Terms

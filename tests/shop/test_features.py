@@ -1,7 +1,5 @@
 """Checks that features are declared completely, and that mistakes fail early."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from importlib import import_module
 from pathlib import Path

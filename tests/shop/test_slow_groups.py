@@ -1,7 +1,5 @@
 """A group whose replicas are all slow is not taken for an absent one."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any, cast
 

@@ -1,7 +1,5 @@
 """Assertions over complete simulator runs."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Fixtures for the simulator's tests."""
 
-from __future__ import annotations
-
 import gc
 
 import pytest

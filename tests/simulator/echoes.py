@@ -4,8 +4,6 @@ Run as a program, it prints the history digest for the given seed. Any use of th
 reactor fails.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import Any, override

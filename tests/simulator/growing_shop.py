@@ -1,7 +1,5 @@
 """A simulated shop that gains a shard, and a base class for its tests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import count
 from typing import Any

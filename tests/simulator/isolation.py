@@ -3,8 +3,6 @@
 The digest would differ between processes if the order of closing came from a set.
 """
 
-from __future__ import annotations
-
 from tests.simulator.profiles import ScriptedRun, scripted
 
 

@@ -1,7 +1,5 @@
 """A simulated shop with a web server, which counts the work that operations take."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from dataclasses import replace

@@ -5,8 +5,6 @@ only delays, victims and the customers' choices to the seed. A test that uses a 
 therefore keeps its meaning when a change to the product alters every history.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, replace

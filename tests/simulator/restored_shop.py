@@ -4,8 +4,6 @@ The simulator's usual checks assume that no committed entry is ever lost, so thi
 scenario has a cluster and checks of its own.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, override

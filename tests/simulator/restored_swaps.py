@@ -3,8 +3,6 @@
 Each group's file is from a moment of its own, so either group may be the newer one.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter, defaultdict
 from typing import override

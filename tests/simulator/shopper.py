@@ -1,7 +1,5 @@
 """A scripted customer who retries each call until its outcome is known."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

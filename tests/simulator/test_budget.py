@@ -4,8 +4,6 @@ The network and the disks take no simulated time here. An operation is therefore
 before any timer fires, and heartbeats, scans and flushes are not counted.
 """
 
-from __future__ import annotations
-
 import os
 from functools import partial
 from pathlib import Path

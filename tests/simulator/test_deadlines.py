@@ -1,7 +1,5 @@
 """After the faults, a run waits long enough for a shop that is slow by design."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The simulator's checks catch every mutant, and pass the unchanged product."""
 
-from __future__ import annotations
-
 from inspect import getfullargspec, isfunction
 from typing import Any
 

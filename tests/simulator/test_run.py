@@ -3,8 +3,6 @@
 Set ``CARTNET_SIMULATE=A..B`` to run seeds A to B for one virtual minute each.
 """
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from typing import override

@@ -1,7 +1,5 @@
 """Fake replicas, processes and ports for testing supervisors."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Builds the statuses that the replicas of three hosts report."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from cartnet.replication.replica.status import Status

@@ -1,7 +1,5 @@
 """Each problem is mailed once at its start and its end, whoever leads."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

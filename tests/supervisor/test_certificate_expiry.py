@@ -1,7 +1,5 @@
 """Certificate expiry dates, and the warnings before them."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from pathlib import Path

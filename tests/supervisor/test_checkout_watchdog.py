@@ -1,7 +1,5 @@
 """However many processes see failing checkouts, the owner gets one mail each way."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 

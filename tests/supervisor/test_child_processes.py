@@ -1,7 +1,5 @@
 """Tests for the child process supervisor, with real but trivial children."""
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

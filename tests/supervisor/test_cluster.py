@@ -1,7 +1,5 @@
 """Tests for inspecting and controlling replicas across processes."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
 from typing import Any
 

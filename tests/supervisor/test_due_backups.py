@@ -1,7 +1,5 @@
 """The alarms about backups keep counting across elections and restarts."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for fault injection and leadership transfer across processes."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
 from typing import Any
 

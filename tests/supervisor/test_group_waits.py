@@ -1,7 +1,5 @@
 """A process says which group it waits for and why, and stays quiet otherwise."""
 
-from __future__ import annotations
-
 import io
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for the supervisor of replicas that share a process."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Coroutine
 from typing import Any

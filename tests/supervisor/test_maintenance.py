@@ -1,7 +1,5 @@
 """The backups and certificates of several hosts are merged into one report."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from cartnet.replication.replica.status import BackupStatus, CertificateStatus

@@ -1,7 +1,5 @@
 """The list of problems, and what is known about their end."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

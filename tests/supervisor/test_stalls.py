@@ -1,7 +1,5 @@
 """Long stalls are logged, and frequent ones are a problem."""
 
-from __future__ import annotations
-
 from twisted.internet.task import Clock
 from twisted.logger import Logger, formatEvent
 

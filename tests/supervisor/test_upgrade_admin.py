@@ -1,7 +1,5 @@
 """An upgrade finishes by itself only where that can cut nobody off."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from twisted.internet.defer import fail, succeed

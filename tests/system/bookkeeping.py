@@ -1,7 +1,5 @@
 """Sells from a shop of real processes, and reads its books through the API."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Starts, kills and restarts clusters of real processes on free ports."""
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import fcntl

@@ -1,7 +1,5 @@
 """Polls for a condition with a timeout."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """A line-protocol client that retries each call until its outcome is known."""
 
-from __future__ import annotations
-
 import itertools
 import time
 from collections.abc import Callable, Sequence

@@ -4,8 +4,6 @@
 crash in the middle of a step: a test that polls for the moment can miss it.
 """
 
-from __future__ import annotations
-
 import itertools
 import os
 import pkgutil
@@ -14,10 +12,9 @@ import signal
 import sys
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from tests.system.clusters import ProcessCluster
+from tests.system.clusters import ProcessCluster
 
 
 def wrapper(function: str) -> list[str]:

@@ -11,8 +11,6 @@ The server has no reactor, thread or database, so each script creates its own. P
 reseeds :mod:`random` after a fork.
 """
 
-from __future__ import annotations
-
 import gc
 import json
 import os

@@ -9,8 +9,6 @@ imports, and changes the start-up time, the memory use and the command line in
 - commands that :meth:`ForkServers.can_run` refuses.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

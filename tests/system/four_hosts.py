@@ -6,8 +6,6 @@ Each host is a network namespace inside an isolated namespace that this command 
 It needs root, iproute2 and tcpdump.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

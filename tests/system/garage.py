@@ -1,7 +1,5 @@
 """Runs Garage, an S3 server that differs from MinIO in its details, on loopback."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """HTTPS for tests: a site certificate, curl, and nginx in front of a console."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Simple blocking clients for the line protocol and the admin port."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

@@ -5,8 +5,6 @@ addresses. On Linux the namespace belongs to a thread, so each machine has a thr
 whose sockets and child processes are in its network.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

@@ -1,7 +1,5 @@
 """Fixtures and steps for tests in which real processes send mail."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Runs MinIO, an S3 server, on loopback or in a network namespace."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Reads the whole feed of order events."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.system.customers import RetryingClient

@@ -1,7 +1,5 @@
 """The owner's mailbox and heartbeat monitor, for tests of alerts."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

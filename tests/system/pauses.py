@@ -1,7 +1,5 @@
 """Pauses a real process amid customers who never retry."""
 
-from __future__ import annotations
-
 import itertools
 import signal
 import threading

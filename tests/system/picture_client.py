@@ -1,16 +1,11 @@
 """Uploads and downloads pictures at a real console."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from contextlib import closing
-from typing import TYPE_CHECKING
 
+from tests.system.clusters import ProcessCluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
-
-if TYPE_CHECKING:
-    from tests.system.clusters import ProcessCluster
 
 
 def request(

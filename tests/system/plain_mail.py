@@ -1,7 +1,5 @@
 """A mail server that accepts everything, and its section of the configuration."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.notifications.smtp_server import SmtpServer

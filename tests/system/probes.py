@@ -1,17 +1,13 @@
 """Reads a console's ``/readyz`` and ``/metrics`` as a monitoring system would."""
 
-from __future__ import annotations
-
 import http.client
 import json
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from prometheus_client.parser import text_string_to_metric_families
 
+from tests.system.clusters import ProcessCluster
 from tests.system.conditions import CONDITION_SECONDS_MAX
-
-if TYPE_CHECKING:
-    from tests.system.clusters import ProcessCluster
 
 
 def request(

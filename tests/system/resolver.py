@@ -5,8 +5,6 @@ object that maps each name to a list of addresses. Looking up a name with an emp
 fails, and looking up a missing name hangs forever.
 """
 
-from __future__ import annotations
-
 import json
 import runpy
 import socket

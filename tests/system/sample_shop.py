@@ -1,7 +1,5 @@
 """Starts a cluster with ``--sample``, and checks what it then contains."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Hooks for the Schemathesis command that ``test_openapi_conformance.py`` runs."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """An authenticator app, played by oathtool, and the checks that both engines share."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import zipfile

@@ -1,7 +1,5 @@
 """Background clients that retry until acknowledged, then verify the results."""
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import itertools

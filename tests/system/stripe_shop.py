@@ -1,7 +1,5 @@
 """A real shop that takes cards through the fake Stripe."""
 
-from __future__ import annotations
-
 import http.client
 from contextlib import closing
 from urllib.parse import urlsplit

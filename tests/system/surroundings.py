@@ -8,8 +8,6 @@ marker on a single test does not affect the shops of module-scoped fixtures.
 Benchmarks and other programs that run without pytest are not affected.
 """
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """The server and the tools work in a locale that knows only ASCII."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The audit log of a real process."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

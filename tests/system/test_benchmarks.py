@@ -1,7 +1,5 @@
 """The benchmarks of the storefront still run, at sizes that measure nothing."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A console in its own process, and the commands that connect to it."""
 
-from __future__ import annotations
-
 import json
 import re
 import urllib.request

@@ -1,7 +1,5 @@
 """``cartnet doctor`` with real servers on loopback."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

@@ -4,8 +4,6 @@ The search reads every documented route that changes nothing. The staff's pages 
 other source of data.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The programs in examples/, run against a real cluster."""
 
-from __future__ import annotations
-
 import random
 import runpy
 import sqlite3

@@ -1,7 +1,5 @@
 """A shop whose customers cannot pay by card says so, whichever process they use."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 

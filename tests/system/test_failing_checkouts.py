@@ -1,7 +1,5 @@
 """A shop whose checkouts keep failing says so, and a failover does not count."""
 
-from __future__ import annotations
-
 import json
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager

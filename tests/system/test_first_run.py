@@ -1,7 +1,5 @@
 """A new user's first session: starting the shop, buying, and using the tools."""
 
-from __future__ import annotations
-
 import json
 import re
 import stat

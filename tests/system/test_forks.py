@@ -1,7 +1,5 @@
 """A command from a fork server behaves like one in a new interpreter."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Follows the developer's first feature and recipes in a copy of the checkout."""
 
-from __future__ import annotations
-
 import ast
 import json
 import os

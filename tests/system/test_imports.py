@@ -1,7 +1,5 @@
 """A process imports only what its role needs, since imports dominate start-up time."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

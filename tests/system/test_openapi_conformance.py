@@ -5,8 +5,6 @@ the shop's ids, tokens and times differ in each run. To reproduce a failure, sen
 request that the report prints.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """HTTP responses keep their order on a real socket, however they are written."""
 
-from __future__ import annotations
-
 import json
 import socket
 from http.client import parse_headers

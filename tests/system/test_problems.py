@@ -1,7 +1,5 @@
 """Each problem, provoked for real, gives one mail at its start and one at its end."""
 
-from __future__ import annotations
-
 import os
 import ssl
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """``--processes``: one supervisor with a child process per replica."""
 
-from __future__ import annotations
-
 import os
 import signal
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``twistd -n cartnet --role all --sample`` fills a new shop, and no other."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Signals that reopen the logs and reload the configuration."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -1,7 +1,5 @@
 """Graceful shutdown."""
 
-from __future__ import annotations
-
 import json
 import socket
 from pathlib import Path

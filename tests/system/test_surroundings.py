@@ -1,7 +1,5 @@
 """Test shops get a generous timeout and a folder in memory, unless they opt out."""
 
-from __future__ import annotations
-
 import os
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """The admin line, used through Debian's telnet client on a terminal."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pty

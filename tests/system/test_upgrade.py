@@ -1,7 +1,5 @@
 """Rolling upgrades from the previous release to the current code, and rollbacks."""
 
-from __future__ import annotations
-
 import random
 from functools import partial
 from pathlib import Path

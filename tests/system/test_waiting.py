@@ -1,7 +1,5 @@
 """A process says that it waits for the process which runs the inventory."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.system.clusters import temporary_cluster

@@ -1,7 +1,5 @@
 """Pauses real processes over and over, as a CPU quota does."""
 
-from __future__ import annotations
-
 import os
 import signal
 import threading

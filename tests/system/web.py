@@ -1,15 +1,11 @@
 """A blocking client for the console's HTTP API."""
 
-from __future__ import annotations
-
 import http.client
 import json
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from tests.system.clusters import ProcessCluster
 from tests.system.conditions import CONDITION_SECONDS_MAX
-
-if TYPE_CHECKING:
-    from tests.system.clusters import ProcessCluster
 
 
 def api(

@@ -1,7 +1,5 @@
 """Webhook receivers that record what a real shop sends."""
 
-from __future__ import annotations
-
 import json
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer

@@ -1,7 +1,5 @@
 """A scripted fake balancer that serves a real socket from a thread."""
 
-from __future__ import annotations
-
 import json
 import socket
 import threading

@@ -1,7 +1,5 @@
 """Builds small catalogue files, and imports them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import closing
 from io import BytesIO

@@ -1,7 +1,5 @@
 """Tests for uploading a catalogue to the inventory."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Tests for ``cartnet certs``."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sysconfig

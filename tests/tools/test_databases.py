@@ -1,7 +1,5 @@
 """Tests for ``cartnet databases``."""
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Iterable
 from pathlib import Path

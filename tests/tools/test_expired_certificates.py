@@ -1,7 +1,5 @@
 """The commands name an expired certificate as the reason why replicas do not answer."""
 
-from __future__ import annotations
-
 from argparse import Namespace
 from dataclasses import replace
 from types import SimpleNamespace

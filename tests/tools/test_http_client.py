@@ -1,7 +1,5 @@
 """Tests for the HTTP client, including invalid and slow responses."""
 
-from __future__ import annotations
-
 import json
 import socket
 from typing import Any, cast, override

@@ -1,7 +1,5 @@
 """Tests for the files that ``cartnet init`` writes, and for what it refuses."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -4,8 +4,6 @@ A copy of the script runs with its system folders replaced by temporary ones, an
 stand-ins for systemd and Python. ``tests/system/hosts`` runs it on a whole server.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

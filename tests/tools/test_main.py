@@ -1,7 +1,5 @@
 """Tests for the command line of ``cartnet``."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

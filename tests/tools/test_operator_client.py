@@ -1,7 +1,5 @@
 """The commands' retries and logins, against a scripted console."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Tests for the output and exit status of ``cartnet simulate``."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os

@@ -1,7 +1,5 @@
 """Tests for ``cartnet talk``."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys

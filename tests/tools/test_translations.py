@@ -1,7 +1,5 @@
 """``cartnet translations``, and the completeness of the built-in languages."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import patch
 

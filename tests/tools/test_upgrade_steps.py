@@ -1,7 +1,5 @@
 """``deploy/install`` waits for the restarted shop, on any host of a cluster."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

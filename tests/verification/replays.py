@@ -1,7 +1,5 @@
 """Replays a shop's logs for the checks of the books."""
 
-from __future__ import annotations
-
 from cartnet.verification.shop_checks import ReplayedGroup
 
 

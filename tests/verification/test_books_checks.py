@@ -1,7 +1,5 @@
 """``cartnet check`` finds damaged books, but not what the shop repairs by itself."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Tests for the simulator's decision that a cluster has converged."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.verification.simulator.run import Simulation

@@ -1,7 +1,5 @@
 """Tests that the log messages by which the simulator counts rare paths still exist."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that the simulator's checks really inspect the replicas of an old release."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -5,8 +5,6 @@ after ``>`` and ``<``. Indented lines continue the line above. A string or an ob
 that ends with ``...`` is abbreviated.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from base64 import b64encode

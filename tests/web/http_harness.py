@@ -1,7 +1,5 @@
 """An in-memory console and shop for HTTP tests, and a raw HTTP test client."""
 
-from __future__ import annotations
-
 import http.client
 import io
 import shutil

@@ -1,7 +1,5 @@
 """Inputs that are costly to convert are kept off the reactor, or split into turns."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

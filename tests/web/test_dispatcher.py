@@ -1,7 +1,5 @@
 """The console's dispatcher: shop calls, cluster calls and permissions."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """The examples and tables in docs/integrator match the real API."""
 
-from __future__ import annotations
-
 import io
 import json
 import re

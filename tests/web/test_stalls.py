@@ -1,7 +1,5 @@
 """Leases, revocations and rate limits keep the real clock while a server is stalled."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from twisted.internet.task import Clock

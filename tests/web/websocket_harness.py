@@ -1,7 +1,5 @@
 """An in-memory WebSocket server with scripted calls, and a raw test client."""
 
-from __future__ import annotations
-
 import os
 import struct
 from collections.abc import Callable

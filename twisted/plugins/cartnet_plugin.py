@@ -1,7 +1,5 @@
 """The twistd plugin. It must import quickly, since twistd loads every plugin."""
 
-from __future__ import annotations
-
 from twisted.application.service import ServiceMaker
 
 cartnet = ServiceMaker(

@@ -4,8 +4,6 @@ To write one, pass an :class:`AuditRecord` as the ``audit`` field of a log event
 level.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

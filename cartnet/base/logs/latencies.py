@@ -1,7 +1,5 @@
 """Cheap rate and latency statistics over a sliding window."""
 
-from __future__ import annotations
-
 from collections import deque
 from math import exp, log
 from typing import Final

@@ -1,7 +1,5 @@
 """An append-only log file that is private to its owner and rotated by size."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import threading

@@ -8,8 +8,6 @@ Messages are escaped, so that untrusted input cannot forge a line or send contro
 sequences to a terminal. A traceback follows its line, indented.
 """
 
-from __future__ import annotations
-
 import stat
 from collections.abc import Callable
 from contextlib import closing, suppress

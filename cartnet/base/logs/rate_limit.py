@@ -1,12 +1,9 @@
 """Keeps unauthenticated clients from flooding the log."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX: Final = 20
 """The most log lines per minute that the unauthenticated clients of one port can cause,

@@ -4,17 +4,14 @@ twistd redirects ``sys.stdout`` and ``sys.stderr`` to the log once it has starte
 functions write to the process's original streams.
 """
 
-from __future__ import annotations
-
 import codecs
 import contextlib
 import io
 import json
 import sys
-from typing import TYPE_CHECKING, NoReturn, TextIO
+from typing import NoReturn, TextIO
 
-if TYPE_CHECKING:
-    from twisted.logger import Logger
+lazy from twisted.logger import Logger
 
 
 def escape_unencodable_output() -> None:

@@ -1,14 +1,11 @@
 """Tells the terminal and the log what a process is waiting for, and why."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.logs.terminal import print_error
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
 
 WAIT_QUIET_SECONDS: Final = 5.0
 """A shorter wait, as in a start or a failover, is not reported."""

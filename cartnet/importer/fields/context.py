@@ -1,21 +1,15 @@
 """The facts about a whole file and the shop that the conversion of a row depends on."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Literal
+from datetime import date
+from typing import Literal
 
-from cartnet.importer.fields.cells.money import parse_number
-
-if TYPE_CHECKING:
-    from datetime import date
-
-    from cartnet.base.currencies import Currency
-    from cartnet.importer.fields.cells.money import ParsedNumber, PriceReading
-    from cartnet.importer.fields.columns.column_names import Field
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.rows.corrections import Correction
-    from cartnet.importer.rows.sheets import Cell
+from cartnet.base.currencies import Currency
+from cartnet.importer.fields.cells.money import ParsedNumber, PriceReading, parse_number
+from cartnet.importer.fields.columns.column_names import Field
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.rows.corrections import Correction
+from cartnet.importer.rows.sheets import Cell
 
 WeightUnit = Literal["g", "kg", "oz", "lb"]
 

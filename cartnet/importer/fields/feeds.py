@@ -1,7 +1,5 @@
 """Reads a product feed for Google or Meta, in RSS or Atom, as rows of cells."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """The parts of the import report that are collected while a file is read."""
 
-from __future__ import annotations
-
 from bisect import insort
 from collections.abc import Iterable
 from itertools import islice

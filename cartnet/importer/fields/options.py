@@ -3,11 +3,10 @@
 Both the command line and the HTTP API use this module.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.columns.headers import parse_column_map
 from cartnet.importer.fields.context import ImportOptions, RowRanges, SheetChoice
@@ -16,9 +15,6 @@ from cartnet.importer.rows.encodings import parse_encoding
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 IMPORT_HEADER_ROW_MAX: Final = 1_000
 """The highest row number that a user can choose for the header row."""

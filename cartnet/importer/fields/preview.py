@@ -1,22 +1,17 @@
 """A preview of a file's first rows, in which the user chooses the columns."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, override
+from collections.abc import Sequence
+from typing import Final, override
 
 import msgspec
 
 from cartnet.importer.fields.columns.column_names import FIELD_OF, FIELDS
 from cartnet.importer.fields.columns.title_hints import rules_out_price
+from cartnet.importer.fields.tables import Table
 from cartnet.importer.rows.encodings import COMMON_ENCODING_NAMES
 from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.importer.rows.sheets import Cell
 from cartnet.importer.rows.text import one_line, shorten
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.importer.fields.tables import Table
-    from cartnet.importer.rows.sheets import Cell
 
 _CELL_CHARACTERS_MAX: Final = 80
 _CELLS_MAX: Final = 100_000

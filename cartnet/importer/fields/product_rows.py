@@ -1,26 +1,22 @@
 """Sorts the cells of a row by role, and finds the rows that are not products."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable, Iterator, Mapping
 from decimal import Decimal
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
 from cartnet.importer.fields.columns.column_names import LIST_ROLES
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.platforms import RowKind
 from cartnet.importer.rows.corrections import CorrectedText
 from cartnet.importer.rows.csv_rows import MalformedRow
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import Cell, Row
 from cartnet.importer.rows.text import quoted, unescape_cell
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
 
 _TOTALS: Final = frozenset(
     "total totals sum summe gesamt totaal totale suma somme итого".split()

@@ -4,31 +4,25 @@ By default, every visible sheet with a recognised header is read. If some of the
 prices or stock, only those are read.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
-from typing import IO, TYPE_CHECKING, Final
+from typing import IO, Final
 
 from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX
 from cartnet.importer.fields.columns.column_names import is_known_title
 from cartnet.importer.fields.columns.header_rows import HeaderFinder
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.titles import filled_cells
+from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.fields.feeds import read_feed
 from cartnet.importer.fields.notices import abbreviate
 from cartnet.importer.rows.corrections import Corrector
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_letters
-from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX, read_sheets
+from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX, Row, Sheet, read_sheets
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.context import ImportOptions
-    from cartnet.importer.rows.sheets import Row, Sheet
 
 _ROWS_BELOW_HEADER: Final = 30
 """The number of extra rows that are read for the preview.

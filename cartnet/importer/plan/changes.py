@@ -4,8 +4,6 @@ The import must not send the unchanged fields. One of them, such as the stock, m
 change in the shop before the import is applied, and would then be overwritten.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from msgspec.structs import astuple

@@ -1,10 +1,10 @@
 """Compares the items of a file with the catalogue, page by page."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import chain, islice
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
+lazy from sqlite3 import Connection
 
 import msgspec
 
@@ -22,14 +22,18 @@ from cartnet.importer.plan.changes import (
     is_markdown_outdated,
     is_stock_ignored,
 )
+from cartnet.importer.plan.copied_pictures import CopiedPictures
 from cartnet.importer.plan.damage import SimilarIds
 from cartnet.importer.plan.delivery import Delivery
+from cartnet.importer.plan.home_rates import HomeRates
 from cartnet.importer.plan.items import ItemChecker
 from cartnet.importer.plan.old_cells import OldCells
 from cartnet.importer.plan.option_items import RETIRED, OptionItems, RetiredItem
 from cartnet.importer.plan.option_spellings import OptionSpellings
+from cartnet.importer.plan.option_survey import OptionSurvey
 from cartnet.importer.plan.price_changes import PriceChanges
 from cartnet.importer.plan.regrouped_rows import RegroupedRows
+from cartnet.importer.plan.removed_items import RemovedItems
 from cartnet.importer.plan.report import Outcome
 from cartnet.importer.plan.variant_order import number_variants
 from cartnet.importer.products.errors import TOO_MANY_ITEMS
@@ -43,15 +47,6 @@ from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 from cartnet.shop.catalogue.split_ids import stem_of_variant
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator, Mapping
-    from sqlite3 import Connection
-
-    from cartnet.importer.plan.copied_pictures import CopiedPictures
-    from cartnet.importer.plan.home_rates import HomeRates
-    from cartnet.importer.plan.option_survey import OptionSurvey
-    from cartnet.importer.plan.removed_items import RemovedItems
 
 _LOOKUP_COST: Final = 20
 """The cost of looking up one item by id, measured in items read as part of a page."""

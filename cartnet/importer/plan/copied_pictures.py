@@ -5,21 +5,15 @@ compared with the catalogue, each picture link in it is replaced with the shop's
 that picture, if there is one.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator, Mapping
+lazy from sqlite3 import Connection
 
 import msgspec
 
 from cartnet.importer.fields.notices import Notice
+from cartnet.importer.products.item_table import ItemTable
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.pictures.links import in_batches, links_of, with_copies
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
-    from sqlite3 import Connection
-
-    from cartnet.importer.products.item_table import ItemTable
-    from cartnet.shop.catalogue.commands import StagedItem
 
 
 class CopiedPictures:

@@ -1,16 +1,12 @@
 """Recognises the SKUs and values that a spreadsheet program has damaged."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Iterator
+from typing import Final
+lazy from sqlite3 import Connection
 
 from cartnet.importer.fields.cells.dates import date_parts, names_month
 from cartnet.importer.products.scratch import create_empty
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-    from sqlite3 import Connection
 
 _FORMULA_ERROR: Final = re.compile(
     r"#(N/[ADB]|NV|N\.?[AB]\.?|Н/Д|[¡¿]?[^\W\d_a-z]+(/0)?[!?])"

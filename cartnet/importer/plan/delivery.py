@@ -20,11 +20,10 @@ products. After either warning, the import page asks whether the column is a del
 To add its units with the command, pass an option such as ``--columns add_stock=Menge``.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Mapping, Sequence
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -38,23 +37,19 @@ from cartnet.importer.fields.columns.column_names import (
 )
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.fields.tables import Table
 from cartnet.importer.plan.changes import changed_fields
 from cartnet.importer.plan.findings import Findings
+from cartnet.importer.plan.report import Outcome
+from cartnet.importer.products.parsed_file import ParsedFile
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.deliveries import (
     DELIVERY_ITEMS_MAX,
+    DeliveredLine,
     DeliveredLines,
     units_to_add,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.importer.fields.tables import Table
-    from cartnet.importer.plan.report import Outcome
-    from cartnet.importer.products.parsed_file import ParsedFile
-    from cartnet.shop.catalogue.commands import StagedItem
-    from cartnet.shop.catalogue.deliveries import DeliveredLine
-    from cartnet.shop.catalogue.results import DescribedItem
+from cartnet.shop.catalogue.results import DescribedItem
 
 _STOCK_IGNORED: Final = Note(
     "The file is a delivery, so its column of stock applies only to new products. The"

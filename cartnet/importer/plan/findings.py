@@ -1,18 +1,12 @@
 """Collects the rows that each notice of a comparison lists."""
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from itertools import starmap
-from typing import TYPE_CHECKING
 
 from cartnet.importer.fields.notices import Notice, Sample, abbreviate
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.importer.fields.product_rows import Note
-    from cartnet.importer.products.parsed_file import ParsedFile
+from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.products.parsed_file import ParsedFile
 
 
 class Findings:

@@ -1,16 +1,12 @@
 """Finds the tax class that a file's tax rate stands for."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections.abc import Mapping
+from typing import Any, NamedTuple
 
 import msgspec
 
 from cartnet.base.arithmetic import parse_percent
 from cartnet.shop.settings.entries import STANDARD_CLASS, TaxRate
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 
 class HomeRates(NamedTuple):

@@ -1,14 +1,16 @@
 """The local steps of an import: reading, comparing, and splitting the changes."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import date
 from functools import partial
 from io import SEEK_END
 from itertools import islice
-from typing import IO, TYPE_CHECKING, Final, NamedTuple
+from sqlite3 import Connection
+from typing import IO, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base.currencies import Currency
 from cartnet.base.limits import (
     IMPORT_FILE_BYTES_MAX,
     IMPORT_JOB_PART_ITEMS_MAX,
@@ -18,6 +20,7 @@ from cartnet.base.limits import (
     JSON_DELIMITERS_MAX,
     STAGED_ITEMS_MAX,
 )
+from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.fields.notices import Notice, Remark, Sample, abbreviate
 from cartnet.importer.fields.preview import (
     Preview,
@@ -26,6 +29,7 @@ from cartnet.importer.fields.preview import (
 )
 from cartnet.importer.plan.comparison import Comparison, Query, Summary
 from cartnet.importer.plan.copied_pictures import CopiedPictures
+from cartnet.importer.plan.delivery import Additions
 from cartnet.importer.plan.home_rates import HomeRates
 from cartnet.importer.plan.option_survey import OptionSurvey
 from cartnet.importer.plan.removed_items import RemovedItems
@@ -37,18 +41,9 @@ from cartnet.importer.products.reader import FileReader
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import quoted
 from cartnet.importer.rows.wxr import HEAD_BYTES, is_wxr
+from cartnet.shop.catalogue.deliveries import DeliveredLines
 from cartnet.shop.catalogue.last_imports import FIND_LAST_IMPORTS
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-    from datetime import date
-    from sqlite3 import Connection
-
-    from cartnet.base.currencies import Currency
-    from cartnet.importer.fields.context import ImportOptions
-    from cartnet.importer.plan.delivery import Additions
-    from cartnet.shop.catalogue.deliveries import DeliveredLines
 
 _CLASSES_SHOWN: Final = 20
 _JSON_DELIMITERS: Final = b'",[]{}'

@@ -1,8 +1,7 @@
 """Adapts a file's items to the shop's, and warns of changes that may be accidents."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any, Final
 
 from msgspec.structs import replace
 
@@ -10,30 +9,26 @@ from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.changes import changed_fields
 from cartnet.importer.plan.damage import is_damaged
 from cartnet.importer.plan.findings import Findings, list_fields
+from cartnet.importer.plan.home_rates import HomeRates
+from cartnet.importer.plan.old_cells import OldCells
 from cartnet.importer.products.edits import hash_shop_id, merge_edits
 from cartnet.importer.products.linked_options import make_readable, without_copy_number
+from cartnet.importer.products.parsed_file import ParsedFile
 from cartnet.importer.products.values.categories import (
     TOO_MANY_CATEGORIES,
     those_that_fit,
 )
 from cartnet.importer.rows.text import quoted
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import (
     SEO_FIELDS,
     ScheduledSale,
     TextField,
     check_choices,
 )
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import shop_class
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping, Sequence
-
-    from cartnet.importer.plan.home_rates import HomeRates
-    from cartnet.importer.plan.old_cells import OldCells
-    from cartnet.importer.products.parsed_file import ParsedFile
-    from cartnet.shop.catalogue.commands import StagedItem
-    from cartnet.shop.catalogue.results import DescribedItem
 
 _KEPT: Final = Note(
     "Only the cells that you edited are imported. What has changed in the shop since"

@@ -8,10 +8,10 @@ The option ``all_cells`` turns both rules off. They do not apply to price lists 
 product feeds.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Sequence
 from hashlib import blake2s
-from typing import TYPE_CHECKING, Final
+from typing import Final
+lazy from sqlite3 import Connection
 
 import msgspec
 from msgspec.structs import replace
@@ -20,17 +20,11 @@ from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.changes import changed_fields
 from cartnet.importer.plan.findings import Findings, list_fields
+from cartnet.importer.products.parsed_file import ParsedFile
 from cartnet.importer.products.scratch import DiskList
-from cartnet.shop.catalogue.last_imports import LastImport
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-    from sqlite3 import Connection
-
-    from cartnet.importer.products.parsed_file import ParsedFile
-    from cartnet.shop.catalogue.commands import StagedItem
-    from cartnet.shop.catalogue.last_imports import LastImports
-    from cartnet.shop.catalogue.results import DescribedItem
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.last_imports import LastImport, LastImports
+from cartnet.shop.catalogue.results import DescribedItem
 
 _KEPT: Final = Note(
     "The file's price or stock is the same as in the last import, so what has changed"

@@ -3,34 +3,31 @@
 Products that are already in the shop may keep their options. See ``option_survey.py``.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator
 from heapq import merge
-from typing import TYPE_CHECKING, Final
+from typing import Final
+lazy from sqlite3 import Connection
 
 from msgspec.structs import replace
 
 from cartnet.importer.fields.notices import Remark, Sample
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
-from cartnet.importer.plan.option_survey import State
-from cartnet.importer.products.choices import make_text_field, relabel, split_item
-from cartnet.importer.products.item_table import InvalidItem
+from cartnet.importer.plan.option_survey import OptionSurvey, State
+from cartnet.importer.products.choices import (
+    Combination,
+    make_text_field,
+    relabel,
+    split_item,
+)
+from cartnet.importer.products.item_table import Entry, InvalidItem
 from cartnet.importer.products.option_readings import OptionReading
+from cartnet.importer.products.parsed_file import ParsedFile
 from cartnet.importer.products.scratch import create_empty, pack, unpack
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.split_ids import stem_of_variant
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-    from sqlite3 import Connection
-
-    from cartnet.importer.plan.option_survey import OptionSurvey
-    from cartnet.importer.products.choices import Combination
-    from cartnet.importer.products.item_table import Entry
-    from cartnet.importer.products.parsed_file import ParsedFile
-    from cartnet.shop.catalogue.results import DescribedItem
 
 _UPDATE: Final = ("update_options", "true")
 

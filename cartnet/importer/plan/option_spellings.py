@@ -1,10 +1,9 @@
 """Names the spellings of options that would give one filter two boxes."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import combinations
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.folded_text import fold_option
 from cartnet.base.spellings import (
@@ -18,9 +17,6 @@ from cartnet.base.spellings import (
 from cartnet.importer.fields.notices import Notice, abbreviate
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.search.size_order import main_sizes
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator, Mapping
 
 _PAIRS_MAX: Final = 20_000
 """The most distinct pairs of a name and a value that are compared."""

@@ -4,24 +4,19 @@ A comparison first assumes that all products are new, and shows the survey each 
 that it reads. If that assumption may have changed the result, it is repeated.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Sequence
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
+lazy from sqlite3 import Connection
 
 from cartnet.importer.products.choices import Combination
+from cartnet.importer.products.item_table import Entry, Match
 from cartnet.importer.products.linked_options import is_handle, make_readable
+from cartnet.importer.products.parsed_file import ParsedFile
 from cartnet.importer.products.scratch import create_empty, pack, unpack
 from cartnet.shop.catalogue.details import ID_SEPARATOR
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.split_ids import id_stem, stem_of_variant
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-    from sqlite3 import Connection
-
-    from cartnet.importer.products.item_table import Entry, Match
-    from cartnet.importer.products.parsed_file import ParsedFile
-    from cartnet.shop.catalogue.results import DescribedItem
 
 _LAST_CHARACTER: Final = "\U0010ffff"
 

@@ -6,10 +6,9 @@ a single price is usually not enough. In the same way, the shop's prices can con
 reading of a column whose unit would otherwise have to be asked.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -18,11 +17,7 @@ from cartnet.importer.fields.cells.money import OtherReading
 from cartnet.importer.fields.notices import Notice
 from cartnet.importer.fields.product_rows import Note
 from cartnet.importer.plan.findings import Findings
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.importer.products.parsed_file import ParsedFile
+from cartnet.importer.products.parsed_file import ParsedFile
 
 _NEARLY_ALL: Final = 0.9
 _THOUSANDS: Final = OtherReading("thousands", "decimals", 1000, items_min=1)

@@ -1,17 +1,12 @@
 """Warns of the rows that move items into or out of a group with a sale or a code."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Container
+from typing import Final
+lazy from sqlite3 import Connection
 
 from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.plan.findings import Findings
 from cartnet.importer.products.scratch import create_empty
-
-if TYPE_CHECKING:
-    from collections.abc import Container
-    from sqlite3 import Connection
-
-    from cartnet.importer.plan.findings import Findings
 
 _NAMED_GROUP: Final = Note(
     "A sale or a discount code names the old or the new group of these items. It"

@@ -7,16 +7,11 @@ A list of the catalogue omits removed items. So the comparison first collects th
 that the shop lacks, and is repeated if any of them prove to be removed.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+lazy from sqlite3 import Connection
 
 from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.importer.products.scratch import create_empty
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-    from sqlite3 import Connection
 
 
 class RemovedItems:

@@ -1,7 +1,5 @@
 """The report on a catalogue import, for the terminal and the operator's web page."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator
 from itertools import groupby, starmap

@@ -5,8 +5,6 @@ SKU are also matched by a unique product name, if they have no handle yet. Produ
 the trash are ignored, and the report lists published products that have no item.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from sqlite3 import Connection
 from typing import IO, Final

@@ -1,19 +1,15 @@
 """Keeps the variants of new products in the order of the file's rows."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Container
 from functools import lru_cache
 from itertools import groupby
 from operator import itemgetter
-from typing import TYPE_CHECKING, Final
+from typing import Final
+lazy from sqlite3 import Connection
 
 from cartnet.shop.search.size_order import SizeOrder, main_sizes
 from cartnet.shop.search.text import variant_key
-
-if TYPE_CHECKING:
-    from collections.abc import Container
-    from sqlite3 import Connection
 
 _VARIANTS: Final = (
     "SELECT product, rowid, label FROM changes WHERE product != ''"

@@ -22,12 +22,11 @@ and gets the values as a required choice. Several attributes are combined, as in
 - An earlier import has made variants of the row.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import compress, product
 from math import prod
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -38,7 +37,9 @@ from cartnet.base.limits import (
 )
 from cartnet.base.short_ids import short_hash, shorten_uniquely
 from cartnet.importer.fields.cells.html_text import plain_line
-from cartnet.importer.products.completion import derive_id
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.products.completion import ItemRow, derive_id
 from cartnet.importer.products.linked_options import without_css_colour
 from cartnet.importer.products.options import (
     has_open_option,
@@ -46,6 +47,7 @@ from cartnet.importer.products.options import (
     platform_options,
 )
 from cartnet.importer.rows.text import shorten
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import (
     CHOICES_MAX,
     ID_SEPARATOR,
@@ -53,14 +55,6 @@ from cartnet.shop.catalogue.details import (
     check_choices,
 )
 from cartnet.shop.catalogue.split_ids import id_stem
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
-    from cartnet.shop.catalogue.commands import StagedItem
 
 IMPORT_ROW_VARIANTS_MAX: Final = 500
 """The most variants that an import makes from the choices in one row. A row with more

@@ -1,7 +1,5 @@
 """Recognises the names of common colours and patterns, in the importer's languages."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

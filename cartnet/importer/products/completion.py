@@ -3,11 +3,10 @@
 It also gives each row's item an id, a name and a group.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
-from typing import TYPE_CHECKING, Final
+from typing import Final
+lazy from sqlite3 import Connection
 
 import msgspec
 
@@ -20,6 +19,7 @@ from cartnet.base.short_ids import shorten_uniquely
 from cartnet.importer.fields.cells.html_text import plain_line
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.cells.price_remarks import is_on_request
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.product_rows import Note, ProductRow, StoredNumber
 from cartnet.importer.products.options import (
     Option,
@@ -31,11 +31,6 @@ from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.structures import STRUCTURES, Product, has_group_keys
 from cartnet.importer.products.variant_rules import RULES_MAX
 from cartnet.importer.rows.text import SCIENTIFIC_ID, one_line
-
-if TYPE_CHECKING:
-    from sqlite3 import Connection
-
-    from cartnet.importer.fields.columns.headers import Header
 
 _SKIPPED_KINDS: Final = {
     "parent": "it is a parent row, so only its variants are imported",

@@ -11,22 +11,18 @@ belongs to another row or another shop. An import that replaces the catalogue ke
 items of unedited rows.
 """
 
-from __future__ import annotations
-
 from hashlib import blake2s
 from string import ascii_uppercase
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from cartnet.config.shop import parse_tax_rate
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.settings.entries import STANDARD_CLASS
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.shop.catalogue.commands import StagedItem
 
 Edits = dict[str, str]
 """The edited fields of a row, each with the hash of the value that was exported."""

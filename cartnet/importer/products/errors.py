@@ -1,7 +1,5 @@
 """The errors for an invalid cell, and for a file with too many items."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX

@@ -3,18 +3,18 @@
 A single size or colour becomes an option. Several colours become ``filter_values``.
 """
 
-from __future__ import annotations
-
 import html
 import re
+from collections.abc import Collection, Iterable, Iterator
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.folded_text import fold
 from cartnet.base.spellings import COLOUR_NAMES, SIZE_NAMES, filter_name
-from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import Note, ProductRow
 from cartnet.importer.products.colour_words import has_colour_word
-from cartnet.importer.products.completion import derive_id
+from cartnet.importer.products.completion import ItemRow, derive_id
 from cartnet.importer.products.linked_options import (
     is_handle,
     make_readable,
@@ -28,13 +28,6 @@ from cartnet.shop.catalogue.details import (
     FILTER_VALUES_MAX,
     FilterValues,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Iterator
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
 
 _KINDS: Final = re.compile(
     rf"(\w+[ -])?\w*?((?P<size>{SIZE_NAMES}|pointure)|(?P<colour>{COLOUR_NAMES}))"

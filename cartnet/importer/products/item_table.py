@@ -1,25 +1,19 @@
 """The items of a file, kept on disk with unique ids."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import count, groupby
 from operator import itemgetter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
+lazy from sqlite3 import Connection
 
 import msgspec
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX, LABEL_CHARACTERS_MAX
 from cartnet.base.short_ids import short_hash, shorten_uniquely
-from cartnet.importer.products.completion import derive_id
+from cartnet.importer.products.completion import ItemRow, derive_id
 from cartnet.importer.products.option_readings import OptionReading
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.split_ids import STEM_CHARACTERS, id_stem
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-    from sqlite3 import Connection
-
-    from cartnet.importer.products.completion import ItemRow
 
 _COLUMNS: Final = (
     "item BLOB, source TEXT, token TEXT, former_id TEXT, inherited_fields TEXT,"

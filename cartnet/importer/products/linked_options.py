@@ -5,19 +5,14 @@ not the texts that customers saw. Wix has a similar habit: it can put a colour's
 CSS before a value, as in ``black:Ebony``.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Mapping
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.cells.html_text import plain_line
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
 
 _HANDLE: Final = re.compile(r"[^\W_]+(-[^\W_]+)*")
 _CSS_COLOUR: Final = re.compile(r"\A[a-z]+:(?=[^\W\d][^:]*\Z)")

@@ -1,12 +1,12 @@
 """Separates the products in a hand-made price list from headings, totals and notes."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Iterable, Iterator
+from typing import Final
 
 from cartnet.importer.fields.cells.legends import legend_warning
 from cartnet.importer.fields.cells.price_remarks import is_on_request
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.title_hints import MONEY_TITLE
 from cartnet.importer.fields.columns.titles import (
     IDENTIFYING_ROLES,
@@ -16,21 +16,15 @@ from cartnet.importer.fields.columns.titles import (
     read_titles,
     title_role,
 )
-from cartnet.importer.fields.product_rows import Note, parse_rows
+from cartnet.importer.fields.notices import Notice
+from cartnet.importer.fields.product_rows import Note, ProductRow, parse_rows
+from cartnet.importer.fields.tables import Table
 from cartnet.importer.products.variant_prices import prefer_amount, split_variants
 from cartnet.importer.rows.csv_rows import MalformedRow
 from cartnet.importer.rows.letters import column_letters
+from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.shown_cells import fill_merged_cells
 from cartnet.importer.rows.text import one_line, quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.notices import Notice
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.fields.tables import Table
-    from cartnet.importer.rows.sheets import Row
 
 _TOTAL_WORD: Final = (
     r"(grand |net |sous[- ]|sub[- ]?|zwischen|gesamt|end)?"

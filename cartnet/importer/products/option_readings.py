@@ -26,11 +26,9 @@ and so do its new rows. ``--update-options`` changes that. If it splits an item,
 item is hidden.
 """
 
-from __future__ import annotations
-
 import re
 from math import prod
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -41,7 +39,8 @@ from cartnet.base.limits import (
     LABEL_CHARACTERS_MAX,
 )
 from cartnet.importer.fields.columns.column_names import role_of
-from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import Note, ProductRow
 from cartnet.importer.products.choices import (
     IMPORT_ROW_VARIANTS_MAX,
     IMPORT_SPLIT_VARIANTS_MAX,
@@ -49,7 +48,7 @@ from cartnet.importer.products.choices import (
     fits_text_field,
     read_choices,
 )
-from cartnet.importer.products.completion import CHOICES_LEFT_OUT
+from cartnet.importer.products.completion import CHOICES_LEFT_OUT, ItemRow
 from cartnet.importer.products.fixed_options import FixedOptionReader, is_size_or_colour
 from cartnet.importer.products.linked_options import (
     find_copy_names,
@@ -61,13 +60,8 @@ from cartnet.importer.products.options import Option
 from cartnet.importer.products.values.descriptions import description_fields
 from cartnet.importer.rows.text import one_line, quoted, shorten
 from cartnet.shop.api.field_types import Options, is_valid
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.search.size_order import is_size
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
-    from cartnet.shop.catalogue.commands import StagedItem
 
 _TOO_MANY: Final = Note(
     f"An import makes at most {IMPORT_ROW_VARIANTS_MAX} variants with"

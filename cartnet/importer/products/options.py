@@ -1,18 +1,14 @@
 """Reads the options of a variant, such as ``Size: M | Colour: Blue``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.importer.fields.cells.html_text import plain_line
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.rows.text import one_line, quoted
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
 
 _OPTION: Final = re.compile(r"((?:\\.|[^\\|:])+):((?:\\.|[^\\|])+)(?:\||\Z)")
 _TRIMMED: Final = re.compile(r"(?:\s*(?:\\.|[^\\\s]))*")

@@ -1,30 +1,25 @@
 """The result of reading a file: its items, errors and notices."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
+lazy from sqlite3 import Connection
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
 from cartnet.importer.fields.cells.money import OtherReading
 from cartnet.importer.fields.columns.column_names import FIELD_OF, mapped_field
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.notices import Column, Notice, Remark, Sample, abbreviate
+from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.fields.tables import Table
 from cartnet.importer.products.edits import Edits
 from cartnet.importer.products.item_table import ItemTable
+from cartnet.importer.products.prices.reader import UnitQuestion
 from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.values.addresses import LostAddresses
 from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX
 from cartnet.importer.rows.text import quoted, shorten
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-    from sqlite3 import Connection
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import Note
-    from cartnet.importer.fields.tables import Table
-    from cartnet.importer.products.prices.reader import UnitQuestion
 
 IMPORT_ERRORS_SHOWN_MAX: Final = 20
 """The most invalid rows that an import lists. Further ones are only counted."""

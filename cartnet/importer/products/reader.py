@@ -1,13 +1,16 @@
 """Reads the chosen sheets of a file into one table of items."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from typing import IO, TYPE_CHECKING, Final
+from datetime import date
+from typing import IO, Final
+lazy from sqlite3 import Connection
 
+from cartnet.base.currencies import Currency
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.importer.fields.cells.money import OtherReading
 from cartnet.importer.fields.columns.matrices import explain_matrix
+from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.fields.notices import CHOOSE_OPTIONS, Notice, abbreviate
 from cartnet.importer.fields.product_rows import Note, is_certainly_an_item
 from cartnet.importer.fields.tables import (
@@ -24,14 +27,6 @@ from cartnet.importer.products.table_reader import TableReader
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import count_lines
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
-    from datetime import date
-    from sqlite3 import Connection
-
-    from cartnet.base.currencies import Currency
-    from cartnet.importer.fields.context import ImportOptions
 
 _RENAMED: Final = Note(
     "These products were given ids of their own, because they share a SKU or a similar"

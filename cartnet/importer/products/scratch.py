@@ -1,13 +1,9 @@
 """Collections that keep an import's working data in a temporary SQLite database."""
 
-from __future__ import annotations
-
 import pickle
-from typing import TYPE_CHECKING, Any
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from sqlite3 import Connection
+from collections.abc import Iterator
+from typing import Any
+lazy from sqlite3 import Connection
 
 
 def pack(value: object) -> bytes:

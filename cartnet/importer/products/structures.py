@@ -4,29 +4,24 @@ A variant may come before its product's row. So :meth:`RowStructure.add` sees al
 first, and only then can :meth:`RowStructure.parents` be asked about them.
 """
 
-from __future__ import annotations
-
 import re
 from abc import ABC, abstractmethod
 from collections import defaultdict
+from collections.abc import Iterator
 from itertools import takewhile
-from typing import TYPE_CHECKING, Final, NamedTuple, override
+from typing import Final, NamedTuple, override
+lazy from sqlite3 import Connection
 
 import msgspec
 
 from cartnet.base.limits import ITEM_NAME_CHARACTERS_MAX, ITEM_PICTURES_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.columns.platforms import Structure
 from cartnet.importer.fields.product_rows import Note, ProductRow
 from cartnet.importer.products.options import option_values, platform_options
 from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.variant_rules import RULES_MAX, Rule
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from sqlite3 import Connection
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.columns.platforms import Structure
 
 _PRICE_ROLES: Final = frozenset(
     (

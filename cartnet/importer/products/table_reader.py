@@ -4,17 +4,20 @@ The meaning of a row can depend on later ones, such as its parent or a price wit
 decimals. So a first pass surveys the rows and stores them, and a second converts them.
 """
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from datetime import date
+from typing import Final
+lazy from sqlite3 import Connection
 
 import msgspec
 
+from cartnet.base.currencies import Currency
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ITEM_ID_CHARACTERS_MAX, STOCK_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.columns.column_contents import ColumnContents
 from cartnet.importer.fields.columns.column_names import FIELD_OF
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.known_platforms import PRICE_LIST
 from cartnet.importer.fields.columns.matrices import explain_matrix
 from cartnet.importer.fields.columns.titles import is_number
@@ -45,14 +48,6 @@ from cartnet.importer.rows.shown_cells import with_plus_signs
 from cartnet.importer.rows.text import SCIENTIFIC_ID, quoted, shorten
 from cartnet.shop.api.field_types import ItemId, is_valid
 from cartnet.shop.catalogue.commands import StagedItem
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from datetime import date
-    from sqlite3 import Connection
-
-    from cartnet.base.currencies import Currency
-    from cartnet.importer.fields.columns.headers import Header
 
 _ROWS_PER_STEP: Final = 2_000
 _SMALL_RATE: Final = re.compile(r"0\.[0-9]{1,2}")

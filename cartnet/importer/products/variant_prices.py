@@ -1,24 +1,18 @@
 """Splits a row that has several prices, such as one for each size, into variants."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 
 import msgspec
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX
 from cartnet.base.short_ids import shorten_uniquely
-from cartnet.importer.fields.product_rows import Note, cell_text
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import Note, ProductRow, cell_text
 from cartnet.importer.products.completion import derive_id
+from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.text import SCIENTIFIC_ID
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.rows.sheets import Row
 
 _WITHOUT_PRICES: Final = Note(
     "These rows were left out, because they have no prices. If one of them has the"

@@ -1,17 +1,13 @@
 """BigCommerce's rules, which change the price or the visibility of some variants."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 
 from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.products.options import Option
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 RULES_MAX: Final = 1_000
 """The most rules for the variants of one product."""

@@ -1,22 +1,17 @@
 """The user's corrections of a file's cells, which are applied as the rows are read."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.limits import IMPORT_COLUMNS_MAX
 from cartnet.importer.rows.csv_rows import MalformedRow
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.letters import column_position
+from cartnet.importer.rows.sheets import Cell, Row
 from cartnet.importer.rows.text import one_line, quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.importer.rows.sheets import Cell, Row
 
 IMPORT_CORRECTIONS_MAX: Final = 100
 """The most corrections of cells that a user can give for one import."""

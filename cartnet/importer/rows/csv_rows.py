@@ -1,7 +1,5 @@
 """Splits the text of a CSV file into rows of cells."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -4,8 +4,6 @@ Only Unicode can be recognised for certain. A table has too few accented letters
 the legacy encodings apart, so any other file comes with sample words to check.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections.abc import Iterator

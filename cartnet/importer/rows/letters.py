@@ -1,7 +1,5 @@
 """The letters by which spreadsheet programs name their columns."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

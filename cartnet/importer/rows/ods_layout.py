@@ -1,7 +1,5 @@
 """Finds what Calamine ignores in an .ods file, such as hidden rows and merged cells."""
 
-from __future__ import annotations
-
 import re
 from functools import cached_property
 from typing import Final

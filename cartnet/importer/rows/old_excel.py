@@ -4,8 +4,6 @@ They are bare BIFF streams, which Calamine cannot read, and often name no code p
 xlrd allows them 16,384 rows and 256 columns, which is within the limits for a sheet.
 """
 
-from __future__ import annotations
-
 import codecs
 import io
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The layout of a sheet in a workbook: all that Calamine ignores."""
 
-from __future__ import annotations
-
 from array import array
 from collections import defaultdict
 from dataclasses import dataclass, field

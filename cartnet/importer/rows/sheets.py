@@ -1,7 +1,5 @@
 """Detects a file's format, and reads it as rows of cells."""
 
-from __future__ import annotations
-
 import io
 import re
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Reads cells as a spreadsheet shows them: merged over rows, and with their units."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from decimal import Decimal

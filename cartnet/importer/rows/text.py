@@ -1,7 +1,5 @@
 """Text helpers: escaping for spreadsheets, shortening, and quoting in messages."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

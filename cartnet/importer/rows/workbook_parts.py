@@ -1,7 +1,5 @@
 """Parses the XML parts of a zipped workbook."""
 
-from __future__ import annotations
-
 import io
 import re
 import struct

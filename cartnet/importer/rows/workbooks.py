@@ -1,7 +1,5 @@
 """Reads Excel and LibreOffice workbooks as rows of cells."""
 
-from __future__ import annotations
-
 import datetime
 import io
 import re

@@ -1,7 +1,5 @@
 """Reads the posts of WordPress's own export (WXR), such as products and coupons."""
 
-from __future__ import annotations
-
 import codecs
 import re
 from collections.abc import Collection, Iterator

@@ -1,7 +1,5 @@
 """Finds what Calamine ignores in an .xls file, such as hidden rows and formats."""
 
-from __future__ import annotations
-
 import io
 from contextlib import suppress
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Finds what Calamine ignores in an .xlsx file, such as hidden rows and formats."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from functools import cache, cached_property

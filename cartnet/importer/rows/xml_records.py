@@ -1,7 +1,5 @@
 """Parses untrusted XML as a stream of records, with limited memory and no entities."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NoReturn, Protocol

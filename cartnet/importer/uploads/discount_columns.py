@@ -56,8 +56,6 @@ database's export. There, a time without a zone is read as UTC or as the shop's 
 whichever is stricter, and a code no longer works on the day of its ``valid_until``.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable

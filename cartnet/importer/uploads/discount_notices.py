@@ -1,7 +1,5 @@
 """Lists what the owner should check before creating the codes of a file."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Decides which discount codes of a file to create."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from itertools import islice
 from typing import Any, Final

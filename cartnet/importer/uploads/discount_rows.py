@@ -24,8 +24,6 @@ or if it could become more generous than it was. These codes are skipped too:
   confirmation as a platform's.
 """
 
-from __future__ import annotations
-
 import html
 import re
 from collections import defaultdict

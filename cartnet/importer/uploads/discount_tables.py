@@ -13,8 +13,6 @@ know, the codes below it are skipped if their meaning could depend on those titl
 preview quotes every row without a discount.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Reads the terms of one discount code, and skips the code if any is in doubt."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from contextlib import suppress

@@ -1,14 +1,10 @@
 """Writes and reads a cell that names all the orders in a parcel, such as ``12+13``."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
 from cartnet.base.limits import ADDITIONS_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
 
 _SEPARATOR: Final = "+"
 

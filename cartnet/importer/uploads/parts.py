@@ -1,7 +1,5 @@
 """Splits an upload's values into parts that each fit in one request."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 

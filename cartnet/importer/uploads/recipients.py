@@ -4,18 +4,14 @@ Label tools serve several sales channels, whose order numbers overlap. They also
 names, change their sequence and correct postcodes, so a comparison must be lenient.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from difflib import SequenceMatcher
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from cartnet.base.contact import Contact
 from cartnet.shop.orders.contacts import normalise
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import Order
 
 _SIMILARITY_MIN: Final = 0.8
 _COMPARED_CHARACTERS: Final = 40  # The comparison takes more than linear time.

@@ -1,9 +1,8 @@
 """Compares a file's redirects with the shop's, and finds those that cannot work."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -21,9 +20,6 @@ from cartnet.shop.redirects.paths import (
     path_of,
 )
 from cartnet.shop.redirects.results import Redirect
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable, Mapping, Sequence
 
 REDIRECT_ROWS_SHOWN_MAX: Final = 100
 """The most rows of each kind that the report on a file of redirects lists."""

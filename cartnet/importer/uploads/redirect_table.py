@@ -31,13 +31,12 @@ such as ``/?p=12``. A redirect to a hidden product, or to a missing product, pag
 category, is stored with a warning, so import the products first.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Collection, Iterator, Sequence
 from functools import cache
 from io import BytesIO
 from itertools import islice
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.importer.fields.columns.column_names import is_known_title
 from cartnet.importer.fields.feeds import read_feed
@@ -49,9 +48,6 @@ from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.redirects.calls import REDIRECT_CHARACTERS_MAX, Target
 from cartnet.shop.redirects.paths import digest_of, handles_in, to_ascii
 from cartnet.shop.redirects.rules import REDIRECTS_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterator, Sequence
 
 _ADDRESS: Final = "( ?(url|path|address|page|link|adresse|pfad|seite))?"
 _SOURCE_TITLE: Final = re.compile(

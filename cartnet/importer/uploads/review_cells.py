@@ -10,8 +10,6 @@ The times in ``comment_date_gmt`` are in UTC. A date such as ``03/04/2025`` is r
 if another date in the file shows whether the day or the month comes first.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable

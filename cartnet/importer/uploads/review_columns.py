@@ -1,7 +1,5 @@
 """Recognises the columns of a table of reviews by their titles."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final, NamedTuple

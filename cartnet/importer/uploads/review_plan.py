@@ -13,8 +13,6 @@ and its text. Uploading it again changes nothing, even if it has been hidden or 
 A review that release 0.12.0 read from the wrong columns is recognised too.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The report on an upload of reviews."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

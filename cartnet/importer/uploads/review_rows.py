@@ -18,8 +18,6 @@ skipped, upload WordPress's export too. A product without a SKU is found by its 
 which an import of WooCommerce's products makes its item's id.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Compares a file's reviews with the shop's products and reviews, and stores them."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Iterable
 from itertools import chain
 from typing import Final, Protocol

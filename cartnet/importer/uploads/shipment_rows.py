@@ -37,13 +37,12 @@ It is safe to upload a file again. A row is skipped in these cases:
   warning, and so does a row below a heading such as ``Voided labels``.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache
 from io import BytesIO
 from itertools import islice, product
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 import msgspec
 from msgspec.structs import replace
@@ -69,9 +68,6 @@ from cartnet.importer.uploads.voided_labels import (
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.results import ShippingHold
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
 
 SHIPMENT_ROWS_MAX: Final = 5_000
 """The most parcels in one file of tracking numbers."""

@@ -1,22 +1,17 @@
 """Lists the effects of a file of tax rates that its owner may not expect."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator
 from decimal import Decimal
 from functools import cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.rows.text import shorten
+from cartnet.importer.uploads.tax_rows import RateRow
 from cartnet.shop.pricing.tax import LocalRates, home_of
 from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.tax_classes import shop_class
 from cartnet.shop.tax_table.check import can_match, format_place
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.importer.uploads.tax_rows import RateRow
-    from cartnet.shop.settings.model import Settings
 
 _LIST_CHARACTERS_MAX: Final = 1_000
 

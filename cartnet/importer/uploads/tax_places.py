@@ -1,7 +1,5 @@
 """Reads the country, the state and the postcodes in a row of a tax rate file."""
 
-from __future__ import annotations
-
 import re
 from string import ascii_uppercase, digits
 from typing import Final

@@ -1,12 +1,11 @@
 """Checks the rows of a tax rate file together, and splits them into calls."""
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Iterator
 from decimal import Decimal
 from io import BytesIO
 from itertools import batched
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -27,6 +26,7 @@ from cartnet.importer.uploads.tax_rows import (
     read_rates,
 )
 from cartnet.shop.settings.entries import OTHER_COUNTRIES
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.tax_table.calls import PostcodeRateArgs
 from cartnet.shop.tax_table.lookup import matching_patterns
 from cartnet.shop.tax_table.rules import (
@@ -34,11 +34,6 @@ from cartnet.shop.tax_table.rules import (
     TAX_TABLE_ROWS_MAX,
     TAX_TABLE_STEP_ROWS_MAX,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.settings.model import Settings
 
 type _Postcodes = dict[PostcodeRateArgs, list[str]]
 

@@ -42,12 +42,11 @@ The rates of all visible sheets apply, even in hidden or struck-out rows, and th
 preview warns of those.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Iterator, Mapping
 from decimal import Decimal
 from itertools import chain, pairwise
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -72,9 +71,6 @@ from cartnet.importer.uploads.tax_places import (
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
 from cartnet.shop.tax_table.calls import PostcodePattern, PostcodeRateArgs
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
 
 _WOOCOMMERCE: Final = {
     "country": "countrycode country",

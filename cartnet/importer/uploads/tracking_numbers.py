@@ -1,13 +1,9 @@
 """Decides whether a text from another program is one whole tracking number."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
+from collections.abc import Iterable
+from typing import Final
 
 SPREADSHEET_DIGITS: Final = 15
 """The digits that a spreadsheet keeps of a number. It turns the others into zeros."""

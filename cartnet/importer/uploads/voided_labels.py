@@ -1,7 +1,5 @@
 """Recognises how a label tool's export marks voided labels and return labels."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,8 +1,7 @@
 """Runs the admin commands defined in :mod:`cartnet.shop.api.admin_commands`."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Protocol, cast
+from collections.abc import Awaitable, Sequence
+from typing import Any, Protocol, cast
 
 import msgspec
 
@@ -12,7 +11,8 @@ from cartnet.base.escapes import one_line
 from cartnet.base.limits import STOCK_MAX
 from cartnet.ops.admin.format import columns, format_list, format_shards, format_status
 from cartnet.ops.admin.replies import AdminReply
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.cluster.topology import Topology, describe_group
+from cartnet.replication.replica.status import Status
 from cartnet.shop.accounts.calls import RESET_OPERATOR_PASSWORD
 from cartnet.shop.accounts.totp.calls import CREATE_LOGIN_CODE, REMOVE_TOTP
 from cartnet.shop.api.admin_commands import (
@@ -31,15 +31,9 @@ from cartnet.shop.catalogue.calls import (
 )
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.sessions.users import OPERATOR
+from cartnet.supervisor.membership_admin import MembershipChange
+from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary, ShardVerb
 from cartnet.supervisor.upgrade_admin import advise_on_upgrade
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Sequence
-
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.replication.replica.status import Status
-    from cartnet.supervisor.membership_admin import MembershipChange
-    from cartnet.supervisor.shard_admin import ChangedShard, ShardSummary, ShardVerb
 
 
 def is_write_command(words: list[str]) -> bool:

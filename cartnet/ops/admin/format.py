@@ -1,15 +1,10 @@
 """Formats replica statuses and tables as text for the admin line."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING
 
 from cartnet.base import versions
-
-if TYPE_CHECKING:
-    from cartnet.replication.replica.status import Status
-    from cartnet.supervisor.shard_admin import ShardSummary
+lazy from cartnet.replication.replica.status import Status
+lazy from cartnet.supervisor.shard_admin import ShardSummary
 
 
 def columns(rows: Sequence[Sequence[str]]) -> list[str]:

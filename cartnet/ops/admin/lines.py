@@ -1,7 +1,5 @@
 """Removes telnet commands and control characters from admin input."""
 
-from __future__ import annotations
-
 import enum
 import unicodedata
 

@@ -1,7 +1,5 @@
 """Finds out which cluster is using an admin port that could not be bound."""
 
-from __future__ import annotations
-
 import re
 import socket
 import ssl

@@ -1,15 +1,20 @@
 """The Twisted protocol and factory for the admin port."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from twisted.internet.address import IPv4Address, IPv6Address
 from twisted.internet.defer import Deferred
-from twisted.internet.interfaces import IHalfCloseableProtocol, IPushProducer
+from twisted.internet.interfaces import (
+    IDelayedCall,
+    IHalfCloseableProtocol,
+    IPushProducer,
+    IReactorTime,
+)
 from twisted.internet.protocol import Protocol, ServerFactory
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 from zope.interface import implementer
 
 import cartnet
@@ -24,13 +29,7 @@ from cartnet.ops.admin.session import (
     PasswordLock,
 )
 from cartnet.replication.rpc.framing import LineSplitter, LineTooLong, is_http, is_text
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.supervisor.cluster import Cluster
+from cartnet.supervisor.cluster import Cluster
 
 ADMIN_LINE_BYTES_MAX: Final = 4_096
 """The longest line on the admin port. A longer one gets an error and closes the

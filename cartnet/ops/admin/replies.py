@@ -1,7 +1,5 @@
 """Encodes an admin command's reply as lines of text or as one line of JSON."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import msgspec

@@ -1,30 +1,25 @@
 """Authenticates an admin connection, and runs and logs its commands."""
 
-from __future__ import annotations
-
 import enum
 import hmac
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.base.escapes import one_line
 from cartnet.base.limits import ADMIN_COMMAND_SECONDS_MAX
 from cartnet.base.logs.audit import AuditRecord
+from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.ops.admin.commands import AdminCommandRunner, is_write_command, usage_error
 from cartnet.ops.admin.lines import printable
 from cartnet.ops.admin.replies import AdminReply, reply_text
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.base.logs.rate_limit import LogRateLimit
 
 ADMIN_FAILURES_BEFORE_DELAY: Final = 5
 """The number of wrong admin passwords after which a host's logins are rate-limited."""

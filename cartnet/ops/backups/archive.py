@@ -5,17 +5,18 @@ has a checksum for each file in the archive, and the table of contents has a dig
 each group.
 """
 
-from __future__ import annotations
-
 import re
 import zipfile
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
-from typing import IO, TYPE_CHECKING, Any, Final
+from pathlib import Path
+from typing import IO, Any, Final
 
 import msgspec
 
 from cartnet import __version__
 from cartnet.base import versions
+from cartnet.base.disk_room import DiskRoom
 from cartnet.ops.backups.completeness import Coverage
 from cartnet.ops.backups.format import (
     CONTENTS,
@@ -27,23 +28,16 @@ from cartnet.ops.backups.format import (
     GroupPart,
     Rows,
 )
+from cartnet.ops.backups.guarded_file import GuardedFile
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.cluster.topology import Group, Kind, describe_group
 from cartnet.replication.objects import group as groups
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import digest, schema
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.names import NAME, is_intact
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable, Iterator
-    from pathlib import Path
-
-    from cartnet.base.disk_room import DiskRoom
-    from cartnet.ops.backups.guarded_file import GuardedFile
-    from cartnet.replication.cluster.topology import Group, Kind
-    from cartnet.replication.objects.tables import Tables
 
 EXCLUDED_TABLES: Final = frozenset({"sessions", "resets"})
 """Tables that are never backed up: their rows grant account access and are expendable.

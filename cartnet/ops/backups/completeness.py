@@ -1,20 +1,15 @@
 """Decides which shards a backup or a copy needs, and checks that it has them all."""
 
-from __future__ import annotations
-
+from collections.abc import Collection, Iterable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.format import OMISSION, column
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import Group, Topology
 from cartnet.shop.shards.missing_shards import describe_missing, shards_with_files
 from cartnet.shop.shards.tables import ShardRow
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group, Topology
 
 
 def needed_shards(rows: Collection[ShardRow], in_use: Iterable[str] = ()) -> set[str]:

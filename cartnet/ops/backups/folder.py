@@ -1,19 +1,15 @@
 """Lists the scheduled backups in their folder, and deletes the old ones."""
 
-from __future__ import annotations
-
 import zipfile
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
 from cartnet.ops.backups.format import UNREADABLE, read_group_ids
 from cartnet.replication.cluster.topology import INVENTORY
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-    from pathlib import Path
 
 CLOCK_SKEW_SECONDS_MAX: Final = 300
 """The clock skew that is tolerated between hosts that share the folder."""

@@ -1,7 +1,5 @@
 """The layout of a backup file: a ZIP archive of JSON rows and a table of contents."""
 
-from __future__ import annotations
-
 import zipfile
 import zlib
 from typing import Any, Final

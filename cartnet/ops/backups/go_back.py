@@ -5,26 +5,21 @@ release on the copied files would reuse the ids and numbers of the orders placed
 the upgrade.
 """
 
-from __future__ import annotations
-
 import shutil
 import sys
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 from shlex import quote
 from sysconfig import get_path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.resources import resource
+from cartnet.config.configuration import Configuration
 from cartnet.config.demo_defaults import FILE_NAME
 from cartnet.ops.backups import list_dropped_orders, raise_order_number
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.config.configuration import Configuration
 
 SCRIPT_NAME: Final = "go-back.sh"
 

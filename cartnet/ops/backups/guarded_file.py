@@ -1,14 +1,11 @@
 """A file for a backup, whose compressed size is not known until it is written."""
 
-from __future__ import annotations
-
 import io
 import math
 from collections.abc import Buffer
-from typing import IO, TYPE_CHECKING, Final, override
+from typing import IO, Final, override
 
-if TYPE_CHECKING:
-    from cartnet.base.disk_room import DiskRoom
+from cartnet.base.disk_room import DiskRoom
 
 _BLOCK_BYTES: Final = 4096
 

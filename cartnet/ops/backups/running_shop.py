@@ -8,15 +8,17 @@ The shard map says which shards to copy. If a shard opens meanwhile, it is copie
 and then the inventory group and the directory are copied again.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from twisted.internet.task import deferLater
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.config.configuration import Configuration
+from cartnet.ops.backups.archive import BackupWriter
 from cartnet.ops.backups.completeness import (
     groups_in_copy_order,
     shards_to_copy,
@@ -24,25 +26,17 @@ from cartnet.ops.backups.completeness import (
 )
 from cartnet.ops.backups.format import Rows
 from cartnet.ops.errors import ToolError
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.ops.output import Progress
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import Group, describe_group
 from cartnet.replication.replica.status import Status
 from cartnet.replication.rpc.responses import CopyInfo
 from cartnet.shop.api.calls import READ_COPY, STATUS, TAKE_COPY
 from cartnet.shop.api.sender import send
+from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.shop.shards.calls import GET_SHARD_MAP
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping, Sequence
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.archive import BackupWriter
-    from cartnet.ops.output import Progress
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.shop.pictures.replicated_store import ReplicatedStore
-    from cartnet.shop.shards.tables import ShardRow
+from cartnet.shop.shards.tables import ShardRow
 
 POLL_SECONDS: Final = 0.1
 """The interval between polls of a leader that is still preparing its backup data."""

@@ -1,31 +1,25 @@
 """Makes a backup whenever one is due, and records the outcome for monitoring."""
 
-from __future__ import annotations
-
 import sys
-from typing import TYPE_CHECKING, Any, Final
+from pathlib import Path
+from typing import Any, Final
 
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.utils import getProcessOutputAndValue
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet.base.disk_room import MORE_SPACE
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.folder import BackupFolder, Listing
 from cartnet.ops.backups.format import OMISSION
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.replica.status import BackupStatus
 from cartnet.shop.api.sender import send
 from cartnet.shop.orders.calls import LIST_PLACES
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.interfaces import Client
 
 CHECK_SECONDS: Final = 60.0
 """The interval between checks whether a backup is due. A failed backup is retried at

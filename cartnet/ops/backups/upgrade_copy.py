@@ -11,19 +11,21 @@ files is much faster than making a backup, and no release has to write the forma
 its predecessors.
 """
 
-from __future__ import annotations
-
 import fcntl
 import importlib
 import os
 import shutil
 import sqlite3
+from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from itertools import count
-from typing import TYPE_CHECKING, Final, NamedTuple
+from pathlib import Path
+from typing import Final, NamedTuple
 
 from cartnet import __version__
 from cartnet.base import versions
+from cartnet.config.configuration import Configuration
+from cartnet.config.placement import ProcessPlan
 from cartnet.ops.backups import go_back
 from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import connect_read_only, copy_live_database
@@ -37,13 +39,6 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.shop.pictures.folder import PictureFolder, folder_beside
 from cartnet.shop.pictures.legacy_folder import LegacyFolder
 from cartnet.shop.pictures.names import BUCKETS
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.config.placement import ProcessPlan
 
 COPY_NAME: Final = f"before-{__version__}"
 """The name of the copy's folder. Further copies get a number."""

@@ -1,36 +1,29 @@
 """The balancer for PostgreSQL: a stateless server for all groups, on one port."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, cast
+from collections.abc import Callable
+from typing import Any, NoReturn, cast
 
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IListeningPort
+from twisted.logger import Logger
 
 from cartnet.base import versions
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DRAIN_SECONDS_MAX
+from cartnet.replication.objects.store import ClientProcess
+from cartnet.replication.raft.messages import PeerMessage
 from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.interfaces import Caller, RequestHandler
 from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.status import Heartbeat, Status
+from cartnet.replication.rpc.arguments import Supervise
 from cartnet.replication.rpc.handshake import Identity
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.calls import HEARTBEAT, STATUS, SUPERVISE
 from cartnet.shop.assembly.definitions import CALL_TABLE, decode_arguments
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from typing import NoReturn
-
-    from twisted.internet.interfaces import IListeningPort
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.postgres.store import DatabaseStore
-    from cartnet.replication.objects.store import ClientProcess
-    from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.replication.replica.interfaces import Caller, RequestHandler
-    from cartnet.replication.rpc.arguments import Supervise
-    from cartnet.replication.rpc.requests import Request
+lazy from cartnet.postgres.store import DatabaseStore
 
 
 class Gateway:

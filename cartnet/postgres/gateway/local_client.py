@@ -1,30 +1,26 @@
 """A client for a group whose handlers run in this process."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MAX
 from cartnet.base.timeouts import pause
-from cartnet.replication.cluster.topology import describe_group
-from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.replication.client.interfaces import Client, WatchHandle
+from cartnet.replication.client.watch import Arguments
+from cartnet.replication.cluster.topology import Group, describe_group
+from cartnet.replication.replica.interfaces import (
+    RequestHandler,
+    Subscription,
+    WatchResult,
+)
 from cartnet.replication.rpc.requests import NO_ARGUMENTS, Request
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-
-    from cartnet.replication.client.interfaces import Client, WatchHandle
-    from cartnet.replication.client.watch import Arguments
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.replica.interfaces import RequestHandler, Subscription
 
 _encode = msgspec.json.Encoder().encode
 

@@ -1,23 +1,16 @@
 """Keeps a process's view of the cluster membership current by polling replicas."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
-from cartnet.replication.cluster.membership_view import MembershipReport
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
 
 MEMBERS_POLL_SECONDS: Final = 1.0
 """The interval at which a process polls one replica of each group for the group's

@@ -1,8 +1,7 @@
 """Sends calls to a group: finds its leader and retries where that is safe."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 import msgspec
 from twisted.internet.defer import (
@@ -16,31 +15,24 @@ from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
 )
 from cartnet.base.timeouts import gather
-from cartnet.replication.client.link import LinkLostError, UnansweredError
+from cartnet.replication.client.link import Link, LinkLostError, UnansweredError
 from cartnet.replication.client.member_dialer import make_dialer
 from cartnet.replication.client.member_links import MemberLinks
 from cartnet.replication.client.outcome import CallOutcome, RetryAction
-from cartnet.replication.client.watch import FeedRequest, Watch
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.client.watch import Arguments, FeedRequest, Watch
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import Group, describe_group
+from cartnet.replication.rpc.call_table import CallTable
+from cartnet.replication.rpc.handshake import Purpose
 from cartnet.replication.rpc.replies import Reply
 from cartnet.replication.rpc.requests import encode_request
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.link import Link
-    from cartnet.replication.client.watch import Arguments
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.rpc.call_table import CallTable
-    from cartnet.replication.rpc.handshake import Purpose
 
 CALLS_PER_GROUP_MAX: Final = 8_192
 """The most calls in flight from one process to one group. Further ones get

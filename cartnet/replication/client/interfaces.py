@@ -1,17 +1,14 @@
 """Client interfaces for calling a group, either on its replicas or in-process."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
-if TYPE_CHECKING:
-    import msgspec
-    from twisted.internet.defer import Deferred
+import msgspec
+from twisted.internet.defer import Deferred
 
-    from cartnet.base.errors import ApiError
-    from cartnet.replication.client.watch import Arguments
-    from cartnet.replication.cluster.topology import Group
+from cartnet.base.errors import ApiError
+from cartnet.replication.client.watch import Arguments
+from cartnet.replication.cluster.topology import Group
 
 
 class WatchHandle(Protocol):

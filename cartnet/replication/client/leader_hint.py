@@ -1,7 +1,5 @@
 """Tracks which member leads a group, based on what the members report."""
 
-from __future__ import annotations
-
 from cartnet.base.limits import LEADER_SEARCH_SECONDS_MAX, LEADER_SEARCH_SECONDS_MIN
 
 

@@ -1,27 +1,21 @@
 """An authenticated connection to one replica, opened on demand and shared by calls."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 import msgspec
 from twisted.internet import defer, error
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CALLS_PER_LINK_MAX, HELLO_SECONDS_MAX
+from cartnet.replication.client.member_dialer import Dial
+from cartnet.replication.cluster.topology import Member
+from cartnet.replication.rpc.dialer import OutboundConnection
 from cartnet.replication.rpc.handshake import HandshakeError, PeerNotReady
-from cartnet.replication.rpc.replies import BadReply, decode_reply
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.client.member_dialer import Dial
-    from cartnet.replication.cluster.topology import Member
-    from cartnet.replication.rpc.dialer import OutboundConnection
-    from cartnet.replication.rpc.replies import Reply
+from cartnet.replication.rpc.replies import BadReply, Reply, decode_reply
 
 NO_ANSWER: Final = "no answer"
 NOT_RUNNING: Final = "not running"

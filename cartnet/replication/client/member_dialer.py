@@ -1,11 +1,12 @@
 """Opens mutually authenticated connections from a client to a group's members."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
+from twisted.internet.defer import Deferred
+
+from cartnet.base.environment import Environment
 from cartnet.base.limits import CHALLENGE_BYTES
+from cartnet.replication.cluster.topology import Group, Member
 from cartnet.replication.rpc.dialer import OutboundConnection, dial
 from cartnet.replication.rpc.handshake import (
     Handshake,
@@ -13,12 +14,6 @@ from cartnet.replication.rpc.handshake import (
     Purpose,
     unsupported_release_reason,
 )
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.cluster.topology import Group, Member
 
 Dial = Callable[
     ["Member", Callable[[bytes], None], Callable[[], None]],

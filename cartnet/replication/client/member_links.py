@@ -1,14 +1,14 @@
 """A client's connections to a group's replicas, with leader search and deadlines."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall
 
+from cartnet.base.environment import Environment
 from cartnet.base.limits import (
     LEADER_SEARCH_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MIN,
@@ -18,19 +18,11 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.client.leader_hint import LeaderHint
 from cartnet.replication.client.link import Link, UnansweredError
+from cartnet.replication.client.member_dialer import Dial
+from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
+from cartnet.replication.cluster.topology import Group
+from cartnet.replication.rpc.replies import Reply
 from cartnet.replication.rpc.requests import encode_request
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.member_dialer import Dial
-    from cartnet.replication.cluster.membership_view import (
-        MembershipReport,
-        MembershipView,
-    )
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.rpc.replies import Reply
 
 PROBE_SECONDS: Final = 0.25
 """A replica that has unanswered calls is sent a heartbeat request after it has been

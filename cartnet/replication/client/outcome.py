@@ -3,8 +3,6 @@
 The error must show whether the call may have taken effect (guarantee S10).
 """
 
-from __future__ import annotations
-
 import enum
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError

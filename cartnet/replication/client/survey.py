@@ -4,23 +4,18 @@ The kernel accepts connections even for a process that is paused or overloaded. 
 replica whose port accepts them is slow, and one whose port refuses them is absent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from enum import Enum
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from twisted.internet import error
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.protocol import Factory, Protocol
 
+from cartnet.base.environment import Network
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.client.link import RejectedError
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Network
 
 _RETRY_SECONDS: Final = 0.25
 _PROBE_SECONDS_MAX: Final = 0.5

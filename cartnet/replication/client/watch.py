@@ -1,32 +1,27 @@
 """A subscription to a feed that fails over to another member when one is lost."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall
 
+from cartnet.base.environment import Environment
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CONNECT_SECONDS_MAX,
     FEED_SILENCE_SECONDS_MAX,
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
 )
+from cartnet.replication.rpc.call_table import CallTable
+from cartnet.replication.rpc.replies import Reply
 from cartnet.replication.rpc.requests import encode_request
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall
-
-    from cartnet.base.environment import Environment
-    from cartnet.base.errors import ApiError
-    from cartnet.replication.client.link import Link
-    from cartnet.replication.client.member_links import MemberLinks
-    from cartnet.replication.rpc.call_table import CallTable
-    from cartnet.replication.rpc.replies import Reply
+lazy from cartnet.replication.client.link import Link
+lazy from cartnet.replication.client.member_links import MemberLinks
 
 Arguments = msgspec.Struct | dict[str, Any] | msgspec.Raw | None
 

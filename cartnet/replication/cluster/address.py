@@ -12,8 +12,6 @@ To give each address one spelling, hosts must be lower case and ports must have 
 leading zeros.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Iterable

@@ -3,8 +3,6 @@
 This module only works out who can reach an endpoint. Twisted creates it.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

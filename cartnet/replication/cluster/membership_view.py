@@ -4,17 +4,12 @@ A group's Raft log determines who is a member. An address in the configuration f
 takes precedence over the address in the log.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 import msgspec
 
 from cartnet.replication.cluster.topology import Group, Member, Topology, slot_of
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
 
 
 class MembershipReport(msgspec.Struct, frozen=True):

@@ -1,7 +1,5 @@
 """The Raft groups of a cluster and their members."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

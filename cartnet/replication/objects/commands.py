@@ -1,7 +1,5 @@
 """Base types of the commands in a log, and the commands that every group has."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar, NoReturn
 
 import msgspec

@@ -4,9 +4,7 @@ The replicated clock ("log time") is derived from the timestamps that leaders pu
 commands. It is the same on every replica and never goes back.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -14,9 +12,7 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import Since, stored
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
+from cartnet.replication.objects.tables import Tables
 
 
 @stored("machine", "id", always=True, kept=True)

@@ -4,8 +4,6 @@ A struct's ``lines`` field, if it has one, is stored in a child table whose rows
 with the parent's key.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
@@ -13,7 +11,6 @@ from functools import cached_property, lru_cache
 from hashlib import blake2b
 from operator import attrgetter
 from typing import (
-    TYPE_CHECKING,
     Any,
     Final,
     NamedTuple,
@@ -25,11 +22,8 @@ import msgspec
 from msgspec.structs import astuple
 
 from cartnet.base import versions
+from cartnet.base.dbapi import Cursor
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-
 
 Row = tuple[Any, ...]
 

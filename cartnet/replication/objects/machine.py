@@ -6,16 +6,13 @@ and returns a rejection as a value. An exception from :meth:`Machine.apply` mean
 an invariant is broken, and stops the replica.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 import msgspec
 
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.objects.tables import Tables
+from cartnet.base.dbapi import Cursor
+from cartnet.replication.objects.tables import Tables
 
 type CommandResult = msgspec.Struct
 """The result of a command: a ``CommandRejected``, or a struct of the application."""

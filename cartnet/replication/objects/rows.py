@@ -1,7 +1,5 @@
 """Converts changed objects into the rows to insert, update and delete."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

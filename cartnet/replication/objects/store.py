@@ -4,20 +4,16 @@ Handlers submit commands and queries, without knowing whether Raft or PostgreSQL
 executes them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 import msgspec
+lazy from twisted.internet.defer import Deferred
 
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
+from cartnet.replication.cluster.topology import Group
+from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
 
 
 class ClientProcess(msgspec.Struct, frozen=True):

@@ -4,22 +4,17 @@ Objects are immutable: a state machine gets one and puts a replacement. Changes 
 flushed in batches, so a state machine needs SQL only for searches.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import chain, islice
-from typing import TYPE_CHECKING, Any, Final, NoReturn, cast
+from typing import Any, Final, NoReturn, cast
 
 import msgspec
 
+from cartnet.base.dbapi import Cursor
 from cartnet.base.limits import OBJECTS_CACHED_MAX
 from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table
 from cartnet.replication.objects.rows import ObjectChanges, table_diffs
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Sequence
-
-    from cartnet.base.dbapi import Cursor
 
 STATEMENT_ROWS: Final = (128, 16, 4, 1)
 """The batch sizes, in rows, of the statements that flush objects. The largest that fits

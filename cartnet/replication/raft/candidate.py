@@ -2,9 +2,7 @@
 roles.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, assert_never
+from typing import assert_never
 
 from cartnet.replication.raft.messages import (
     AppendEntries,
@@ -23,9 +21,7 @@ from cartnet.replication.raft.messages import (
     TimeoutNow,
 )
 from cartnet.replication.raft.quorum import majority
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import Raft
+lazy from cartnet.replication.raft.raft import Raft
 
 
 class _Campaign:

@@ -1,7 +1,5 @@
 """Tracks the cluster configurations in one replica's log (Raft dissertation, 4.1)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from cartnet.replication.raft.messages import (

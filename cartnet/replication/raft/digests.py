@@ -3,8 +3,6 @@
 Replicas that have applied the same log entries must have the same state (guarantee S4).
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Iterable
 from typing import Final

@@ -1,8 +1,6 @@
 """The follower role: accepts a leader's entries, and campaigns if it has no leader."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, assert_never
+from typing import assert_never
 
 from cartnet.replication.raft.configurations import find_configurations
 from cartnet.replication.raft.messages import (
@@ -23,9 +21,7 @@ from cartnet.replication.raft.messages import (
 )
 from cartnet.replication.raft.silence import Silence
 from cartnet.replication.raft.votes import handle_pre_vote
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import Raft
+lazy from cartnet.replication.raft.raft import Raft
 
 
 class Follower:

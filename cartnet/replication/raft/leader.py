@@ -1,10 +1,8 @@
 """The leader role: replicates and commits entries, and confirms reads."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final, assert_never
+from typing import Final, assert_never
 
 from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX
 from cartnet.replication.raft.leader_preference import TransferPolicy
@@ -28,9 +26,7 @@ from cartnet.replication.raft.messages import (
 from cartnet.replication.raft.progress import Progress
 from cartnet.replication.raft.quorum import majority, reached_by_majority
 from cartnet.replication.raft.reads import ReadIndexQueue
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import Raft
+lazy from cartnet.replication.raft.raft import Raft
 
 COMMITS_UNANNOUNCED_MAX: Final = 64
 """A leader announces its commit index at once when it has advanced by this many

@@ -9,8 +9,6 @@ A replica whose database has not been checked for damage since its start ranks a
 replicas that have been checked.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from random import Random
 

@@ -1,7 +1,5 @@
 """The in-memory part of the Raft log: all terms, and the most recent entries."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 Names and section numbers follow the Raft dissertation (Ongaro, 2014).
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """The leader's replication state and flow control for one follower."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from typing import Final, Literal

@@ -1,7 +1,5 @@
 """Majority arithmetic."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 

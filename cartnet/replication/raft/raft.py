@@ -15,8 +15,6 @@ Everything that arrives during the transaction goes into the next Ready, so that
 entries share one disk sync (group commit).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from random import Random
 from typing import Final, Protocol

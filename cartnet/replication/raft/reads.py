@@ -3,8 +3,6 @@
 See the Raft dissertation, 6.4.
 """
 
-from __future__ import annotations
-
 from collections import deque
 
 import msgspec

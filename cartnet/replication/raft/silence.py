@@ -1,7 +1,5 @@
 """Measures a peer's silence in a process that may itself stall."""
 
-from __future__ import annotations
-
 from cartnet.replication.raft.timing import Ticks
 
 

@@ -1,7 +1,5 @@
 """Raft's timeouts and intervals, converted to ticks."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -3,19 +3,13 @@
 See the Raft dissertation, 3.4, 3.6.1, 4.2.3, 9.6.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.replication.raft.messages import (
     PreVote,
     PreVoteReply,
     RequestVote,
     RequestVoteReply,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import Raft
+lazy from cartnet.replication.raft.raft import Raft
 
 
 def handle_pre_vote(raft: Raft, sender: str, request: PreVote) -> None:

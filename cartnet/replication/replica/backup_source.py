@@ -1,25 +1,18 @@
 """Serves a consistent copy of a group's tables, in parts, to a backup."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 import msgspec
 from twisted.internet.defer import maybeDeferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.python.failure import Failure
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.responses import CopyInfo, CopyPart, CopyStatus
-from cartnet.replication.storage.snapshot import READER_TOO_OLD, ReaderTooOld
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.storage.snapshot import Snapshot
-    from cartnet.replication.storage.storage import Storage
+from cartnet.replication.storage.snapshot import READER_TOO_OLD, ReaderTooOld, Snapshot
+from cartnet.replication.storage.storage import Storage
 
 COPY_IDLE_SECONDS_MAX: Final = 60.0
 """A snapshot taken for a backup is discarded after this long without a read."""

@@ -38,16 +38,11 @@ file ids, so that nobody can bootstrap with it. A veto
 ids and never bootstrap.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
+from cartnet.replication.raft.messages import Incarnation
 from cartnet.replication.raft.quorum import majority
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.messages import Incarnation
-    from cartnet.replication.rpc.handshake import Identity
+from cartnet.replication.rpc.handshake import Identity
 
 
 @dataclass(frozen=True)

@@ -11,28 +11,22 @@ shop's groups can start in any order. But a group accepts no data until it has a
 and its leader assigns the id only after the other groups have answered.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.manual import cite_manual
 from cartnet.base.timeouts import pause
 from cartnet.replication.objects.group import group_id
-from cartnet.replication.replica.bootstrap import Veto
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.replica.bootstrap import Bootstrap
-    from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.storage.files import DatabaseFiles
+from cartnet.replication.replica.bootstrap import Bootstrap, Veto
+from cartnet.replication.replica.driver import Driver
+from cartnet.replication.storage.files import DatabaseFiles
 
 GUARD_POLL_SECONDS: Final = 0.2
 """While a replica blocks its group's bootstrap, it waits this long before it asks the

@@ -1,21 +1,14 @@
 """The static configuration of one replica."""
 
-from __future__ import annotations
-
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
-from cartnet.replication.cluster.topology import VACANT, count_slots, slot_of
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import VACANT, Group, count_slots, slot_of
 from cartnet.replication.raft.messages import ClusterConfiguration
+from cartnet.replication.raft.timing import Ticks
 from cartnet.replication.rpc.handshake import Identity
 from cartnet.replication.storage.owner import StartError
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Mapping
-
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.raft.timing import Ticks
 
 
 @dataclass(frozen=True)

@@ -7,13 +7,14 @@ and each write. Proposals and reads are deferred, so that all those of one react
 share a round.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NoReturn, Protocol
+from typing import Any, Final, NoReturn, Protocol
 
+from msgspec import Raw
 from twisted.internet.defer import Deferred, fail, succeed
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
@@ -22,33 +23,27 @@ from cartnet.base.manual import cite_manual
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
+from cartnet.replication.raft.messages import (
+    ClusterConfiguration,
+    Dispute,
+    Entry,
+    PeerMessage,
+)
+from cartnet.replication.raft.raft import Raft, Ready
+from cartnet.replication.raft.reads import ConfirmedRead
 from cartnet.replication.raft.timing import STALL_TICKS
 from cartnet.replication.replica.flush_schedule import FlushSchedule
 from cartnet.replication.replica.log_source import LogHolds, not_in_log
 from cartnet.replication.replica.pending_requests import PendingProposals, PendingReads
 from cartnet.replication.replica.snapshots import SnapshotTransfers
 from cartnet.replication.rpc.responses import LogPart
-from cartnet.replication.storage.transaction import Write
-
-if TYPE_CHECKING:
-    from msgspec import Raw
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.raft.messages import (
-        ClusterConfiguration,
-        Dispute,
-        Entry,
-        PeerMessage,
-    )
-    from cartnet.replication.raft.raft import Raft, Ready
-    from cartnet.replication.raft.reads import ConfirmedRead
-    from cartnet.replication.storage.storage import Storage
-    from cartnet.replication.storage.transaction import (
-        AppliedAdmission,
-        AppliedEntry,
-        WriteResult,
-    )
+from cartnet.replication.storage.storage import Storage
+from cartnet.replication.storage.transaction import (
+    AppliedAdmission,
+    AppliedEntry,
+    Write,
+    WriteResult,
+)
 
 LOG_HELD_ENTRIES_MAX: Final = 500_000
 """The most applied entries (about 200 MB) that a leader retains, regardless of

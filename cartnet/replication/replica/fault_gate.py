@@ -7,21 +7,16 @@ in both directions. :mod:`cartnet.replication.replica.gated_environment` routes 
 clock, network and threads through the gate.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import Any, Final, Literal
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.replica.status import State
+from cartnet.replication.replica.status import State
 
 FAULT_SECONDS_MAX: Final = 600.0
 """An injected pause or isolation ends by itself after this long."""

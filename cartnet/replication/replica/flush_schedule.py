@@ -8,15 +8,12 @@ tables forces a flush out of turn.
 While one of three members is down, writes have to wait for each flush.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.defer import Deferred
 
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-
-    from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.storage.storage import Storage, WriteResult
+from cartnet.replication.raft.raft import Raft
+from cartnet.replication.storage.storage import Storage, WriteResult
 
 UNFLUSHED_TICKS_MAX: Final = 80
 """The longest that applied entries stay unflushed while new entries keep arriving."""

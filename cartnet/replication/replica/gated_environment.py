@@ -7,32 +7,28 @@ gate to them itself, because a supervisor's connection must bypass it.
 
 # ruff: noqa: N802, N803, A002 - the names are those of Twisted's interfaces.
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, override
+from typing import Any, override
 
+from twisted.internet.defer import Deferred
 from twisted.internet.error import AlreadyCalled, AlreadyCancelled
 from twisted.internet.interfaces import (
     IDelayedCall,
+    IProtocolFactory,
     IReactorTime,
     IStreamClientEndpoint,
+    IStreamServerEndpoint,
 )
 from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
+from twisted.python.failure import Failure
 from zope.interface import implementer
 
+from cartnet.base.environment import Disk, Environment, Network, Worker
+from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.rpc.direct_write import DirectWriter, WriteBatcher
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import IProtocolFactory, IStreamServerEndpoint
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Disk, Environment, Network, Worker
-    from cartnet.replication.replica.fault_gate import FaultGate
 
 
 def apply_gate(environment: Environment, gate: FaultGate) -> Environment:

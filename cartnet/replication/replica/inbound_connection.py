@@ -5,11 +5,9 @@ and the purpose that it states determines whether Raft messages or trusted reque
 follow. Any other line is a request from an untrusted client.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol, override
+from typing import Any, Final, Protocol, override
 
 from twisted.internet import protocol
 from twisted.internet.interfaces import (
@@ -20,6 +18,7 @@ from twisted.internet.interfaces import (
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
+from cartnet.base.environment import ServerTls
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CHALLENGE_BYTES,
@@ -33,6 +32,9 @@ from cartnet.base.limits import (
     UNFINISHED_LINE_SECONDS_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.interfaces import Responder
+from cartnet.replication.replica.older_clients import OlderClients
 from cartnet.replication.replica.request_dispatcher import (
     ConnectionLimits,
     RequestDispatcher,
@@ -43,6 +45,7 @@ from cartnet.replication.rpc.framing import LineSplitter, LineTooLong, is_http, 
 from cartnet.replication.rpc.handshake import (
     Handshake,
     HandshakeError,
+    Identity,
     PeerNotReady,
     is_hello,
     is_supervisor_hello,
@@ -54,13 +57,6 @@ from cartnet.replication.rpc.tls.peer_identity import (
     is_replica_name,
     peer_dns_names,
 )
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import ServerTls
-    from cartnet.replication.replica.fault_gate import FaultGate
-    from cartnet.replication.replica.interfaces import Responder
-    from cartnet.replication.replica.older_clients import OlderClients
-    from cartnet.replication.rpc.handshake import Identity
 
 SEND_BUFFER_TRUSTED_BYTES_MAX: Final = 64 * 1024 * 1024
 """The most unsent bytes on a connection from another cartnet process. This is larger

@@ -5,18 +5,15 @@ handler knows nothing of Raft, and sees only a
 :class:`~cartnet.replication.objects.store.Store`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred
 
-    from cartnet.base.errors import ApiError
-    from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.replication.rpc.handshake import Identity
-    from cartnet.replication.rpc.requests import Request
+from cartnet.base.errors import ApiError
+from cartnet.replication.raft.messages import PeerMessage
+from cartnet.replication.rpc.handshake import Identity
+from cartnet.replication.rpc.requests import Request
 
 
 class Sink(Protocol):

@@ -3,23 +3,17 @@
 See the Raft dissertation, 3.10.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.driver import Driver
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.driver import Driver
 
 SHUTDOWN_TRANSFER_SECONDS_MAX: Final = 0.5
 """The longest that a stopping leader waits for a leadership transfer."""

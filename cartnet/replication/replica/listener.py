@@ -4,15 +4,22 @@ The listener never sends first. A connection that starts with a hello runs a han
 and any other first line is a client's request.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final, override
+from collections.abc import Callable
+from typing import Any, Final, override
 
 from twisted.internet.defer import Deferred, succeed
+from twisted.internet.interfaces import (
+    IAddress,
+    IDelayedCall,
+    IListeningPort,
+    IProtocolFactory,
+)
 from twisted.internet.protocol import Factory
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment, Network
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CONNECTIONS_MAX,
@@ -24,27 +31,14 @@ from cartnet.base.limits import (
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.inbound_connection import InboundConnection
+from cartnet.replication.replica.interfaces import Caller, Responder
 from cartnet.replication.replica.older_clients import OlderClients
+from cartnet.replication.rpc.call_table import CallTable
 from cartnet.replication.rpc.direct_write import WriteBatcher
+from cartnet.replication.rpc.handshake import Identity
 from cartnet.replication.rpc.rejection_log import RejectionLog
+from cartnet.replication.rpc.requests import Request
 from cartnet.replication.storage.owner import StartError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import (
-        IAddress,
-        IDelayedCall,
-        IListeningPort,
-        IProtocolFactory,
-    )
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment, Network
-    from cartnet.replication.replica.interfaces import Caller, Responder
-    from cartnet.replication.rpc.call_table import CallTable
-    from cartnet.replication.rpc.handshake import Identity
-    from cartnet.replication.rpc.requests import Request
 
 PARTIAL_LINE_BYTES_PER_ADDRESS_MAX: Final = 8 * 1024 * 1024
 """The most bytes buffered in incomplete lines from one client address. Beyond this, the

@@ -1,13 +1,10 @@
 """Serves a group's committed log entries to an off-site backup."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
 
 LOG_HOLD_SECONDS: Final = 60.0
 """A replica keeps log entries for a backup this long after the backup last asked."""

@@ -1,17 +1,13 @@
 """The clock with which a leader timestamps commands, agreed within its group."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from twisted.logger import Logger
+
+from cartnet.base.environment import Stopwatch
 from cartnet.base.limits import KEY_SECONDS_MAX
 from cartnet.replication.raft.quorum import majority
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Stopwatch
 
 SKEW_SECONDS_MAX: Final = 60.0
 """Log a warning if the local wall clock differs from the group's by more than this."""

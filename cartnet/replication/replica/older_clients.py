@@ -1,21 +1,15 @@
 """Tracks the clients that run an older release, and refuses those that are shut out."""
 
-from __future__ import annotations
+from collections.abc import Callable
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.replication.objects.store import ClientProcess
-from cartnet.replication.rpc.handshake import unsupported_release_reason
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.replica.inbound_connection import InboundConnection
-    from cartnet.replication.rpc.handshake import Identity
+from cartnet.replication.rpc.handshake import Identity, unsupported_release_reason
+lazy from cartnet.replication.replica.inbound_connection import InboundConnection
 
 REFUSAL_REMEMBERED_SECONDS: Final = 15.0
 """A refused process is reported for this long after its last attempt. A process that is

@@ -6,35 +6,28 @@ registered database id that both know, or a connection that it opened itself to 
 configured address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.limits import TICK_SECONDS
 from cartnet.replication.objects.group import original_id
 from cartnet.replication.objects.tables import NotInMemory
-from cartnet.replication.replica.driver import OutdatedDatabase
+from cartnet.replication.raft.messages import PeerMessage
+from cartnet.replication.replica.bootstrap import Bootstrap
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.driver import Driver, OutdatedDatabase
 from cartnet.replication.replica.peer_set import PeerSet
+from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.rpc.handshake import Identity, peer_mismatch
 from cartnet.replication.storage.set_aside import SetAsideLog
-from cartnet.replication.storage.transaction import Write
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.replication.replica.bootstrap import Bootstrap
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.replica.version_upgrade import VersionUpgrader
-    from cartnet.replication.storage.storage import Storage
-    from cartnet.replication.storage.transaction import AppliedAdmission
+from cartnet.replication.storage.storage import Storage
+from cartnet.replication.storage.transaction import AppliedAdmission, Write
 
 HELLO_RETRY_SECONDS: Final = 2.0
 """The interval at which a replica repeats its handshakes until it learns which

@@ -6,21 +6,14 @@ replica was down. A non-member is sent log entries and replies just as a member 
 until an attempt to connect to it fails.
 """
 
-from __future__ import annotations
+from twisted.logger import Logger
 
-from typing import TYPE_CHECKING
-
+from cartnet.base.environment import Environment
 from cartnet.replication.cluster.topology import Member
-from cartnet.replication.replica.peers import Peers
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.peers import PeerEvents
-    from cartnet.replication.rpc.handshake import Identity
+from cartnet.replication.raft.raft import Raft
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.peers import PeerEvents, Peers
+from cartnet.replication.rpc.handshake import Identity
 
 
 class PeerSet:

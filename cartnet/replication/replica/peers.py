@@ -1,30 +1,28 @@
 """A replica's outbound connections, which carry its Raft messages to its peers."""
 
-from __future__ import annotations
-
 import errno
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 
 from twisted.internet import error
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.limits import CHALLENGE_BYTES, SEND_BUFFER_BYTES_MAX
+from cartnet.replication.cluster.topology import Group, Member
+from cartnet.replication.raft.messages import PeerMessage
 from cartnet.replication.rpc.dialer import OutboundConnection, dial
-from cartnet.replication.rpc.handshake import Handshake, HandshakeError, PeerNotReady
+from cartnet.replication.rpc.handshake import (
+    Handshake,
+    HandshakeError,
+    Identity,
+    PeerNotReady,
+)
 from cartnet.replication.rpc.raft_messages import encode_message
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IDelayedCall
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.cluster.topology import Group, Member
-    from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.replication.rpc.handshake import Identity
 
 RECONNECT_SECONDS_MIN: Final = 0.02
 RECONNECT_SECONDS_MAX: Final = 0.5

@@ -1,26 +1,21 @@
 """Tracks the proposals and reads that wait for the log, and completes them."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from heapq import heappop, heappush
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+from msgspec import Raw
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import PROPOSALS_WAITING_MAX
 from cartnet.base.logs.latencies import Latencies
 from cartnet.replication.objects.tables import NotInMemory, Tables
-
-if TYPE_CHECKING:
-    from msgspec import Raw
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.storage.transaction import AppliedEntry
+from cartnet.replication.storage.transaction import AppliedEntry
 
 READS_WAITING_MAX: Final = 8_192
 """The most pending reads on a leader. Further ones get ``overloaded``."""

@@ -9,13 +9,11 @@ automatically. Removing a replica takes one entry. A member that has lost its da
 also takes one entry, which registers its new database file.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Iterable
-from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred, succeed
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import HELLO_MEMBERS_MAX
@@ -25,13 +23,9 @@ from cartnet.replication.raft.leader import Leader
 from cartnet.replication.raft.messages import Admission, ClusterConfiguration
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.raft.raft import NO_OP
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.replication.replica.bootstrap import Bootstrap
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.driver import Driver
+from cartnet.replication.replica.bootstrap import Bootstrap
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.driver import Driver
 
 
 class Reconfiguration:

@@ -1,27 +1,39 @@
 """A running replica, which owns its database, Raft node, port and handler."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import Any, Final, cast
 
 import msgspec
 from msgspec.structs import replace
-from twisted.internet.defer import Deferred, DeferredList, succeed
+from twisted.internet.defer import Deferred, DeferredList, DeferredLock, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IListeningPort
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import describe_exception
 from cartnet.base.limits import DRAIN_SECONDS_MAX, PROPOSAL_BYTES_MAX, TICK_SECONDS
 from cartnet.replication.objects.commands import Command, TimestampedCommand
-from cartnet.replication.objects.store import ClientProcess, Versions
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.store import ClientProcess, Store, Versions
 from cartnet.replication.objects.tables import Tables
-from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply, Upgrade
+from cartnet.replication.raft.messages import (
+    Dispute,
+    Heartbeat,
+    HeartbeatReply,
+    PeerMessage,
+    Upgrade,
+)
+from cartnet.replication.raft.raft import Raft
 from cartnet.replication.replica.backup_source import BackupSource
+from cartnet.replication.replica.bootstrap_guard import FindWitness
+from cartnet.replication.replica.config import ReplicaConfig
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.inbound_connection import InboundConnection
+from cartnet.replication.replica.interfaces import Caller, RequestHandler
 from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.log_time import LogTime
 from cartnet.replication.replica.older_clients import is_backup
@@ -37,38 +49,24 @@ from cartnet.replication.replica.status import Status
 from cartnet.replication.replica.ticker import Ticker
 from cartnet.replication.rpc.arguments import (
     AddReplica,
+    Arguments,
     HoldLog,
     ReadCopy,
     ReadLog,
     RemoveReplica,
+    Supervise,
     TakeCopy,
 )
-from cartnet.replication.rpc.handshake import PeerNotReady
+from cartnet.replication.rpc.call_table import CallTable
+from cartnet.replication.rpc.handshake import Identity, PeerNotReady
+from cartnet.replication.rpc.requests import Request
 from cartnet.replication.storage.digest import is_damage
 from cartnet.replication.storage.open_files import FileLostError
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.snapshot import READER_TOO_OLD
+from cartnet.replication.storage.storage import RecoveredState, Storage
 from cartnet.replication.storage.syncs import SyncFailed
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import DeferredLock
-    from twisted.internet.interfaces import IListeningPort
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.raft.messages import Dispute, PeerMessage
-    from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.replica.bootstrap_guard import FindWitness
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.interfaces import Caller, RequestHandler
-    from cartnet.replication.rpc.arguments import Arguments, Supervise, TakeCopy
-    from cartnet.replication.rpc.call_table import CallTable
-    from cartnet.replication.rpc.handshake import Identity
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.replication.storage.storage import RecoveredState, Storage
-    from cartnet.replication.storage.transaction import AppliedAdmission
+from cartnet.replication.storage.transaction import AppliedAdmission
 
 REPORT_TICKS: Final = 20
 """The interval at which a replica checks that its files are still there, and whether to

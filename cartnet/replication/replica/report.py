@@ -1,9 +1,10 @@
 """Builds a replica's status, and logs changes of its role and health."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
+
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet import __version__
 from cartnet.base import versions
@@ -13,20 +14,15 @@ from cartnet.base.manual import cite_manual
 from cartnet.replication.raft.candidate import Candidate, PreCandidate
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.raft.leader import Leader
+from cartnet.replication.raft.messages import Dispute
+from cartnet.replication.replica.bootstrap import Bootstrap
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.driver import Driver
 from cartnet.replication.replica.status import Heartbeat, Lag, Role, Status
+from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.storage.digest import abbreviate
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.raft.messages import Dispute
-    from cartnet.replication.replica.bootstrap import Bootstrap
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.replica.version_upgrade import VersionUpgrader
-    from cartnet.replication.storage.files import DatabaseFiles
-    from cartnet.replication.storage.set_aside import Recovery
+from cartnet.replication.storage.files import DatabaseFiles
+from cartnet.replication.storage.set_aside import Recovery
 
 LAG_WARNING_ENTRIES: Final = 100
 """A leader logs that a follower lags once it is this many entries behind."""

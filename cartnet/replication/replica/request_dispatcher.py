@@ -1,28 +1,22 @@
 """Dispatches and tracks the requests and subscriptions of one connection."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 import msgspec
+from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import LINE_BYTES_MAX, PENDING_RESPONSE_BYTES_MAX
-from cartnet.replication.replica.interfaces import Subscription, WatchResult
+from cartnet.replication.replica.interfaces import Caller, Subscription, WatchResult
+from cartnet.replication.rpc.call_table import CallTable
 from cartnet.replication.rpc.replies import encode_error, encode_event, encode_ok
 from cartnet.replication.rpc.requests import InvalidRequest, Request, decode_request
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.call_table import CallTable
 
 
 class _Session(msgspec.Struct):

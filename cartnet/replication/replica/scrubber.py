@@ -8,32 +8,25 @@ A replica with a large file starts *unchecked*. It takes part in Raft at once, b
 leaves the leadership to others until its first scrub is done.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
-from twisted.internet.defer import CancelledError, maybeDeferred
+from twisted.internet.defer import CancelledError, Deferred, DeferredLock, maybeDeferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 from twisted.internet.task import LoopingCall
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.raft.raft import NO_OP
 from cartnet.replication.replica.driver import Driver, OutdatedDatabase
-from cartnet.replication.storage.digest import is_damage
+from cartnet.replication.storage.digest import ScrubResult, is_damage
 from cartnet.replication.storage.join_marker import MarkerWriteError
 from cartnet.replication.storage.open_files import FileLostError
 from cartnet.replication.storage.owner import StorageReplacedError
 from cartnet.replication.storage.storage import StorageClosedError
 from cartnet.replication.storage.syncs import SyncFailed
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred, DeferredLock
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.storage.digest import ScrubResult
 
 DIGEST_MARKER_SECONDS: Final = 10.0
 """The interval at which a leader with traffic appends a no-op entry, which makes the

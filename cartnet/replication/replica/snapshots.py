@@ -4,27 +4,24 @@ A part or its reply may be lost, or arrive while the receiver is busy. The sende
 therefore resends an unacknowledged part, and the receiver acknowledges duplicates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING
 
 import msgspec
 from twisted.internet.defer import maybeDeferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
-from cartnet.replication.raft.messages import InstallSnapshot, InstallSnapshotReply
+from cartnet.replication.raft.messages import (
+    ClusterConfiguration,
+    InstallSnapshot,
+    InstallSnapshotReply,
+)
+from cartnet.replication.raft.raft import Output, Raft
 from cartnet.replication.storage.digest import is_damage
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.raft.messages import ClusterConfiguration
-    from cartnet.replication.raft.raft import Output, Raft
-    from cartnet.replication.storage.snapshot import Snapshot
-    from cartnet.replication.storage.storage import Storage
+from cartnet.replication.storage.snapshot import Snapshot
+from cartnet.replication.storage.storage import Storage
 
 
 @dataclass

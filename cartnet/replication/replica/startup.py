@@ -1,37 +1,29 @@
 """Builds a replica's components from the state that was read from its database."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 import msgspec
+from twisted.internet.defer import DeferredLock
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.replication.raft.configurations import ConfigurationHistory
 from cartnet.replication.raft.log import Log
 from cartnet.replication.raft.messages import Incarnation
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.replica.bootstrap import Bootstrap
 from cartnet.replication.replica.bootstrap_guard import BootstrapGuard, FindWitness
-from cartnet.replication.replica.driver import Driver
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.driver import Driver, DriverCallbacks
 from cartnet.replication.replica.leadership import LeadershipControl
 from cartnet.replication.replica.peer_sessions import PeerSessions
 from cartnet.replication.replica.reconfiguration import Reconfiguration
 from cartnet.replication.replica.report import StatusReporter
 from cartnet.replication.replica.scrubber import Scrubber, ScrubSchedule
 from cartnet.replication.replica.version_upgrade import VersionUpgrader
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.defer import DeferredLock
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.driver import DriverCallbacks
-    from cartnet.replication.rpc.handshake import Identity
-    from cartnet.replication.storage.storage import RecoveredState, Storage
+from cartnet.replication.rpc.handshake import Identity
+from cartnet.replication.storage.storage import RecoveredState, Storage
 
 
 @dataclass(frozen=True)

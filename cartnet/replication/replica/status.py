@@ -1,18 +1,14 @@
 """The responses to the ``status`` and ``heartbeat`` calls."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.base.log_status import LogStatus
+from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.objects.store import ClientProcess
 from cartnet.replication.storage.set_aside import Recovery, SetAsideLog
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Topology
 
 State = Literal["alive", "dead", "paused", "unreachable"]
 Role = Literal["leader", "follower", "candidate", "learner", "-"]

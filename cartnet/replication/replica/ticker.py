@@ -4,15 +4,10 @@ An idle replica does little else, and the Deferreds in Twisted's ``LoopingCall``
 cost more than the tick itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING
 
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 from twisted.python.failure import Failure
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
 
 class Ticker:

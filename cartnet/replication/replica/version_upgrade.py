@@ -11,30 +11,22 @@ raises it to that version without waiting for absent members, because a member t
 could not apply the entry cannot connect.
 """
 
-from __future__ import annotations
-
 import sys
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterator
 
 import msgspec
 from twisted.internet.defer import maybeDeferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.raft.messages import Upgrade, decode_group_command
-from cartnet.replication.rpc.handshake import unsupported_release_reason
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.replica.bootstrap import Bootstrap
-    from cartnet.replication.replica.config import ReplicaConfig
-    from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.rpc.handshake import Identity
+from cartnet.replication.replica.bootstrap import Bootstrap
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.driver import Driver
+from cartnet.replication.rpc.handshake import Identity, unsupported_release_reason
 
 
 class VersionUpgrader:

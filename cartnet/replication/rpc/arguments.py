@@ -1,7 +1,5 @@
 """The arguments of a replica's built-in calls, and the base class of all arguments."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

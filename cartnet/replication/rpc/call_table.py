@@ -1,16 +1,12 @@
 """The table in which an application describes its calls to replicas and clients."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
-if TYPE_CHECKING:
-    from collections.abc import Callable
+import msgspec
 
-    import msgspec
-
-    from cartnet.replication.rpc.arguments import Arguments
+from cartnet.replication.rpc.arguments import Arguments
 
 
 class ArgumentDecoder(Protocol):

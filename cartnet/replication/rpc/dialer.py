@@ -1,13 +1,17 @@
 """Connects to another process of the cluster, with mutual authentication."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, override
+from typing import Any, override
 
 from twisted.internet import error
 from twisted.internet.defer import Deferred
-from twisted.internet.interfaces import IPushProducer, ITCPTransport
+from twisted.internet.interfaces import (
+    IDelayedCall,
+    IPushProducer,
+    IReactorTime,
+    IStreamClientEndpoint,
+    ITCPTransport,
+)
 from twisted.internet.protocol import Factory, Protocol
 from twisted.python.failure import Failure
 from zope.interface import implementer
@@ -26,13 +30,6 @@ from cartnet.replication.rpc.handshake import (
     PeerNotReady,
 )
 from cartnet.replication.rpc.replies import BadReply, decode_reply
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import (
-        IDelayedCall,
-        IReactorTime,
-        IStreamClientEndpoint,
-    )
 
 
 @implementer(IPushProducer)

@@ -1,7 +1,5 @@
 """Writes to sockets directly and in batches, to save system calls."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from twisted.internet.tcp import Connection

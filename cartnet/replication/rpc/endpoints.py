@@ -1,19 +1,15 @@
 """Opens the admin or console port from a Twisted endpoint string."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.endpoints import serverFromString
 from twisted.internet.error import CannotListenError
+from twisted.internet.interfaces import IListeningPort, IProtocolFactory
 from twisted.python.failure import Failure
 
 from cartnet.base.limits import BACKLOG_CONNECTIONS_MAX
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint, with_backlog
 from cartnet.replication.storage.owner import StartError
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IListeningPort, IProtocolFactory
 
 _PLAIN_HINT: Final = "a Twisted endpoint, such as tcp:8080:interface=127.0.0.1"
 _TLS_HINT: Final = (

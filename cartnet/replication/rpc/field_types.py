@@ -3,8 +3,6 @@
 Each ``description`` completes the sentence "NAME must be ...".
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 from msgspec import Meta

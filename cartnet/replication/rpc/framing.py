@@ -1,7 +1,5 @@
 """Line framing: LF ends a line, and a CR before it is dropped."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, Final
 

@@ -19,8 +19,6 @@ the proofs cover it. The version goes there because every release accepts any ch
 but rejects a hello with an unknown field.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import re

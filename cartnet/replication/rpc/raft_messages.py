@@ -1,7 +1,5 @@
 """Encodes and decodes Raft's messages as lines of JSON."""
 
-from __future__ import annotations
-
 from operator import attrgetter
 from typing import Final
 

@@ -4,16 +4,13 @@ A repeated rejection is logged once. There is also a rate limit, because the rem
 party can vary both its name and the reason.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.escapes import one_line
 from cartnet.base.logs.rate_limit import LogRateLimit
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
 
 SOURCES_REMEMBERED_MAX: Final = 1_000
 """The number of rejected peers whose last rejection reason is remembered, so that each

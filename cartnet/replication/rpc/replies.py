@@ -1,7 +1,5 @@
 """Encodes and decodes the replies to requests, and subscription events."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import msgspec

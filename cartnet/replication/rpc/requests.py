@@ -1,7 +1,5 @@
 """Encodes, decodes and validates request lines."""
 
-from __future__ import annotations
-
 from typing import Any, Final, cast
 
 import msgspec

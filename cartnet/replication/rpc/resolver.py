@@ -4,20 +4,16 @@ A lookup can take half a minute, and its thread cannot be interrupted. Each look
 therefore runs in its own daemon thread, which does not delay the process's exit.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from threading import Condition, Event, Thread
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.abstract import isIPAddress, isIPv6Address
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.error import DNSLookupError
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall
+from twisted.internet.interfaces import IDelayedCall
 
 RESOLVE_SECONDS_MAX: Final = 0.5
 """The timeout for resolving a host name. After it, the last known addresses are used.

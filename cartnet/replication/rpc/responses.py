@@ -1,7 +1,5 @@
 """The responses of the calls that every replica serves to a backup."""
 
-from __future__ import annotations
-
 import msgspec
 
 

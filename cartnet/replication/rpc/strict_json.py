@@ -5,8 +5,6 @@ decoder rejects or cannot fully check. Parsing continues after a fault, so the e
 reply can carry the request's id.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

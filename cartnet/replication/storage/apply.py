@@ -1,20 +1,14 @@
 """Applies one log entry to the tables. Every replay of a log uses this."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import add_columns
+from cartnet.replication.objects.machine import CommandResult, Machine
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Upgrade, decode_group_command
 from cartnet.replication.storage import journal, schema
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.machine import CommandResult, Machine
-    from cartnet.replication.objects.tables import Tables
 
 
 def apply(

@@ -1,7 +1,5 @@
 """Locks a replica's database and checks its owner, before the reactor starts."""
 
-from __future__ import annotations
-
 import errno
 import importlib
 import os

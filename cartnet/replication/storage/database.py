@@ -6,8 +6,6 @@ library without this bug is used if one is installed. Otherwise reads share the 
 connection.
 """
 
-from __future__ import annotations
-
 import importlib
 import sqlite3
 import threading
@@ -20,16 +18,13 @@ from typing import TYPE_CHECKING, Any, Final, override
 
 from twisted.enterprise import adbapi
 from twisted.internet.defer import Deferred, succeed
+from twisted.internet.interfaces import IReactorThreads
 from twisted.internet.threads import deferToThreadPool
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Disk, Worker
 from cartnet.replication.storage.local_files import LocalFiles
 from cartnet.replication.storage.syncs import SyncWatch
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorThreads
-
-    from cartnet.base.environment import Disk, Worker
 
 SCRUB_PAUSE_SECONDS: Final = 0.003
 """The pause after each chunk of a scrub (a background check of the stored data). The

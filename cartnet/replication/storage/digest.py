@@ -9,23 +9,18 @@ Changes made by another program or a failing disk bypass those updates. :func:`s
 finds them by recomputing the digest from all rows.
 """
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base import versions
-from cartnet.replication.objects.layout import HASH_BYTES, TABLES, hash_row
+from cartnet.base.dbapi import Cursor
+from cartnet.replication.objects.layout import HASH_BYTES, TABLES, Row, hash_row
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import journal
 from cartnet.replication.storage.schema import machine_tables
 from cartnet.replication.storage.table_scan import chunks
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.objects.layout import Row
-    from cartnet.replication.objects.tables import Tables
 
 DIGEST_ENTRIES: Final = 1_024
 """The interval, in log entries, at which the tables are flushed and their digest is

@@ -1,25 +1,20 @@
 """A replica's files in the data folder: its database, and the markers beside it."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import msgspec
 from twisted.internet.defer import Deferred, succeed
 
+from cartnet.base.environment import Disk
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.open_files import FileLostError, OpenFiles
 from cartnet.replication.storage.owner import Owner
 from cartnet.replication.storage.set_aside import SetAsideLog
 from cartnet.replication.storage.traces import QUARANTINE_INFIX, Traces
 from cartnet.replication.storage.workers import Workers
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Disk
 
 
 class DatabaseFiles:

@@ -3,8 +3,6 @@
 Syncing a file does not sync its directory entry.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -4,22 +4,16 @@ The digest is verified before any table is changed, so the installation needs no
 savepoint. With a savepoint, SQLite's time per row would grow with the number of rows.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Callable
 
 import msgspec
 
+from cartnet.base.dbapi import Cursor
 from cartnet.replication.objects import group
+from cartnet.replication.raft.messages import ClusterConfiguration
 from cartnet.replication.storage import digest, journal, owner, schema
 from cartnet.replication.storage.apply import migrate
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.raft.messages import ClusterConfiguration
-    from cartnet.replication.storage.transaction import WriterState
+from cartnet.replication.storage.transaction import WriterState
 
 Row = tuple[int | str | None, ...]
 

@@ -7,8 +7,6 @@ The marker contains the highest epoch (the number of a restore or recovery) that
 replica has seen.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from string import digits

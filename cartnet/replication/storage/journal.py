@@ -8,22 +8,18 @@ The caller manages the transaction. Section numbers refer to the Raft dissertati
 (Ongaro, 2014).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from dataclasses import replace as changed
 from itertools import chain, groupby, islice
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 from zlib import crc32
 
 import msgspec
 
+from cartnet.base.dbapi import Cursor
 from cartnet.replication.raft.messages import Entry, HardState
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
 
 NULL_COMMAND: Final = b"null"
 """The command of a no-op entry, which is not passed to the state machine."""

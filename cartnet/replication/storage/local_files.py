@@ -1,17 +1,12 @@
 """The operations of :class:`~cartnet.base.environment.Disk` that need no SQLite."""
 
-from __future__ import annotations
-
 import os
 import shutil
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 from cartnet.replication.storage import join_marker
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.join_marker import MarkerWriteError
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 
 class LocalFiles:

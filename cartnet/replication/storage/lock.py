@@ -3,8 +3,6 @@
 The lock is released automatically when the process exits.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 from collections.abc import Iterator

@@ -4,15 +4,10 @@ SQLite keeps writing to the files that it has open, even if they no longer have 
 Every such write is lost when the process ends.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from pathlib import Path
 
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from cartnet.base.environment import Disk
+from cartnet.base.environment import Disk
 
 
 class FileLostError(Exception):

@@ -1,30 +1,25 @@
 """Prepares a database when it is opened, and reads the state that it holds."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from cartnet.base import versions
+from cartnet.base.dbapi import Cursor
 from cartnet.base.limits import CACHE_BYTES_MAX, CACHE_ENTRIES_MAX
 from cartnet.replication.objects import group
+from cartnet.replication.raft.messages import (
+    ClusterConfiguration,
+    Entry,
+    HardState,
+    Incarnation,
+)
 from cartnet.replication.storage import incoming_snapshot, journal, owner, schema
 from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import Owner
 from cartnet.replication.storage.recovery import last_recovery, read_configurations
 from cartnet.replication.storage.set_aside import Recovery
 from cartnet.replication.storage.transaction import WriterState
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.raft.messages import (
-        ClusterConfiguration,
-        Entry,
-        HardState,
-        Incarnation,
-    )
 
 
 @dataclass(frozen=True)

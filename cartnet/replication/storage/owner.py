@@ -5,24 +5,20 @@ replica to the database id that is registered with its group. One row is a check
 all the others.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet import __version__
 from cartnet.base import versions
+from cartnet.base.dbapi import Cursor
 from cartnet.base.manual import cite_manual
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.raft.messages import ClusterConfiguration, Incarnation
 from cartnet.replication.storage.journal import Damaged, checksum
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.cluster.topology import Group
 
 FORMAT_WITHOUT_CHECKSUMS: Final = "1"
 

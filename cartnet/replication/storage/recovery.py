@@ -1,18 +1,18 @@
 """Recovers a group that has lost its majority, from one surviving database."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.dbapi import Cursor
 from cartnet.base.limits import ENTRIES_LOST_MAX, ENTRIES_PER_SECOND_MAX
 from cartnet.base.manual import cite_manual
 from cartnet.replication.cluster.topology import count_slots
 from cartnet.replication.objects import group
+from cartnet.replication.objects.machine import Machine
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.configurations import find_configurations
 from cartnet.replication.raft.messages import (
@@ -24,10 +24,6 @@ from cartnet.replication.raft.messages import (
 from cartnet.replication.storage import apply, digest, journal, owner, schema
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.set_aside import Recovery
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.objects.machine import Machine
 
 RECOVERY_TERMS: Final = 2**20
 """The number of Raft terms that a recovered group skips, so that its new term is higher

@@ -1,21 +1,16 @@
 """Reads a whole open database, to take a snapshot or to check it for damage."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
+from cartnet.base.environment import Disk
 from cartnet.replication.storage import digest, snapshot
 from cartnet.replication.storage.digest import ScrubResult
+from cartnet.replication.storage.snapshot import Snapshot
 from cartnet.replication.storage.transaction import Fence
 from cartnet.replication.storage.workers import StorageClosedError, Workers
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Disk
-    from cartnet.replication.storage.snapshot import Snapshot
 
 
 class Scans:

@@ -7,20 +7,16 @@ Tables that another program has added are not damage. They are no part of the re
 state, and a replica does not start until they are gone.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.base.dbapi import Cursor
 from cartnet.base.escapes import one_line
 from cartnet.replication.objects.layout import TABLES
 from cartnet.replication.storage import owner
 from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import StartError
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
 
 OWN_TABLES: Final = frozenset(
     {"meta", "log", "log_base", "hard_state", "incoming", "digest", "digests"}

@@ -4,8 +4,6 @@ The recovered file stores where its log ended. A replica that the recovery fence
 a note on the log that it set aside. Both appear in the replicas' statuses.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.base.limits import ENTRIES_LOST_MAX

@@ -5,8 +5,6 @@ its own term, vote and database id (Raft dissertation, 5.2). Rows are JSON, whic
 both the wire protocol and any SQL engine.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -14,23 +12,21 @@ from itertools import chain
 from pathlib import Path
 from tempfile import SpooledTemporaryFile
 from types import NoneType
-from typing import IO, TYPE_CHECKING, Final
+from typing import IO, Final
 from weakref import finalize
 
 import msgspec
 
 from cartnet import __version__
 from cartnet.base import versions
+from cartnet.base.dbapi import Cursor
 from cartnet.base.disk_room import DiskRoom
 from cartnet.replication.objects.group import version
 from cartnet.replication.objects.layout import TABLES, Row
 from cartnet.replication.objects.tables import Tables
+from cartnet.replication.raft.messages import ClusterConfiguration
 from cartnet.replication.storage import journal, owner, schema
 from cartnet.replication.storage.table_scan import chunks
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.raft.messages import ClusterConfiguration
 
 SNAPSHOT_PART_BYTES_MAX: Final = 256 * 1024
 """The size of the rows in one snapshot message. A part may exceed it by one row."""

@@ -5,20 +5,22 @@ One connection writes and one reads, each in its own thread. Except in
 :class:`~cartnet.base.environment.Disk`, so the same class runs in the simulator.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred, succeed
 from twisted.python.failure import Failure
 
+from cartnet.base.dbapi import Cursor
+from cartnet.base.environment import Disk
 from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX
 from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.machine import Machine, ReadAhead
 from cartnet.replication.objects.tables import Tables
+from cartnet.replication.raft.messages import ClusterConfiguration, Entry
 from cartnet.replication.storage import (
     claims,
     digest,
@@ -44,12 +46,6 @@ from cartnet.replication.storage.transaction import (
     perform,
 )
 from cartnet.replication.storage.workers import StorageClosedError, Workers
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.base.environment import Disk
-    from cartnet.replication.objects.machine import Machine, ReadAhead
-    from cartnet.replication.raft.messages import ClusterConfiguration, Entry
 
 __all__ = [
     "AppliedEntry",

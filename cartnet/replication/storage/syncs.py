@@ -7,8 +7,6 @@ failure once to each open descriptor, so this module keeps its own descriptor of
 WAL.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Final

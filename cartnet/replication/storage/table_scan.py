@@ -6,17 +6,13 @@ preserves integers, text and null, the only types that state machines write. A c
 with any other type is fetched row by row.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator, Sequence
+from typing import Final
 
 import msgspec
 
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.objects.layout import Row
+from cartnet.base.dbapi import Cursor
+from cartnet.replication.objects.layout import Row
 
 SCAN_ROWS_AT_ONCE: Final = 512
 """The number of rows that a scrub or a snapshot reads with one statement."""

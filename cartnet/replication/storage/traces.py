@@ -6,15 +6,11 @@ without data despite these files, the operator creates another empty file, the
 *start-empty file*.
 """
 
-from __future__ import annotations
+from pathlib import Path
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from cartnet.base.environment import Disk
-    from cartnet.replication.storage.owner import Owner
+from cartnet.base.environment import Disk
+from cartnet.replication.storage.owner import Owner
 
 START_EMPTY_SUFFIX: Final = ".start-empty"
 

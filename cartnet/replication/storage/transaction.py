@@ -7,32 +7,30 @@ Only one thread uses the cache at a time: the writer thread during a transaction
 needs it, and otherwise the reactor thread (:func:`apply`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.dbapi import Connection, Cursor
 from cartnet.base.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX
 from cartnet.replication.objects import group
+from cartnet.replication.objects.machine import CommandResult, Machine
+from cartnet.replication.objects.rows import ObjectChanges
 from cartnet.replication.objects.tables import CacheView, NotInMemory, Tables
 from cartnet.replication.raft.messages import (
     Admission,
     ClusterConfiguration,
+    Entry,
+    HardState,
+    Incarnation,
     Upgrade,
     decode_group_command,
 )
 from cartnet.replication.storage import apply as applying
 from cartnet.replication.storage import digest, journal, owner, schema
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Connection, Cursor
-    from cartnet.replication.objects.machine import CommandResult, Machine
-    from cartnet.replication.objects.rows import ObjectChanges
-    from cartnet.replication.raft.messages import Entry, HardState, Incarnation
 
 OBJECTS_DIRTY_MAX: Final = 16_384
 """A transaction that applies entries also flushes if more than this many objects are

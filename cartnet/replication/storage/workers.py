@@ -1,15 +1,17 @@
 """The connections to a replica's database, each in its own thread."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
 
+from cartnet.base.dbapi import Cursor
+from cartnet.base.environment import Disk, Worker
+from cartnet.replication.raft.messages import Entry
 from cartnet.replication.storage.journal import Damaged
+from cartnet.replication.storage.lock import FileLock
 from cartnet.replication.storage.transaction import (
     AppendJob,
     Fence,
@@ -20,12 +22,6 @@ from cartnet.replication.storage.transaction import (
     WriterJob,
     WriterState,
 )
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.base.environment import Disk, Worker
-    from cartnet.replication.raft.messages import Entry
-    from cartnet.replication.storage.lock import FileLock
 
 
 class StorageClosedError(Exception):

@@ -4,19 +4,13 @@ Each context manager compares the tables before and after the command, so a comm
 is rejected or repeated queues nothing. A revocation is also recorded for restores.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import AccountRow, ApiTokenRow, StaffMemberRow
 from cartnet.shop.machines import owner_notices, revocations
 from cartnet.shop.sessions.users import OPERATOR, with_implied_rights
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.tables import Tables
 
 
 @contextmanager

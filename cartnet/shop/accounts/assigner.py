@@ -1,27 +1,21 @@
 """The directory's handlers that look up the shard of a username, or assign one."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from functools import partial
-from typing import TYPE_CHECKING
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.topology import INVENTORY
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import calls, directory
 from cartnet.shop.accounts.commands import AssignShard, ReassignShard
 from cartnet.shop.accounts.results import Location, ShardAssigned
 from cartnet.shop.accounts.usernames import directory_key
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.shards import rules as shard_map
+from cartnet.shop.shards.keeper import MapKeeper
 from cartnet.shop.shards.probe import ShardProbe
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.shards.keeper import MapKeeper
 
 
 class ShardAssigner:

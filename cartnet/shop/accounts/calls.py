@@ -1,7 +1,5 @@
 """API calls and their arguments for accounts, sessions, API tokens and staff."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """Log commands for accounts, sessions, API tokens and staff."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from cartnet.base import versions

@@ -6,8 +6,6 @@ changed. The configured ``[operator] password`` is exempt, because commands log 
 it.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from importlib.metadata import distribution

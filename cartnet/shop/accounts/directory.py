@@ -6,18 +6,12 @@ shard decides that. Usernames that look alike share one entry, and therefore one
 (see :mod:`cartnet.shop.accounts.usernames`).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import AssignShard, ReassignShard
 from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.tables import ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.shards import rules as shard_map
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 
 def locate(tables: Tables, username: str) -> str | None:

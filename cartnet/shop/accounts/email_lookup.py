@@ -1,18 +1,13 @@
 """Finds the accounts that have an email address, or are named so."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.objects.tables import Tables
 
 RESET_ACCOUNTS_MAX: Final = 10
 """The most accounts on one shard that get a reset link for one request by email

@@ -3,12 +3,9 @@
 Their orders are kept.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import login_changes
 from cartnet.shop.accounts.tables import AccountRow, LookAlikeRow, ResetTokenRow
 from cartnet.shop.accounts.totp import rules as totp
@@ -17,9 +14,6 @@ from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.machines import idempotency
 from cartnet.shop.sessions.tables import SessionRow
 from cartnet.shop.sessions.users import is_guest
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 
 def on_session_ended(tables: Tables, username: str) -> None:

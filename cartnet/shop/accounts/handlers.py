@@ -1,8 +1,7 @@
 """Handlers for account calls, from customers and from the shop's operator."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Protocol
+from collections.abc import Callable
+from typing import Final, Protocol
 from urllib.parse import quote
 
 from msgspec.structs import asdict, replace
@@ -11,7 +10,9 @@ from twisted.internet.defer import Deferred
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
+from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.group import time_at, writers_version
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import calls, email_lookup, shard_rules
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
@@ -31,6 +32,7 @@ from cartnet.shop.accounts.other_shards import (
     find_by_alias,
     unavailable_without_balancer,
 )
+from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.accounts.results import (
     Account,
     AccountCreated,
@@ -39,23 +41,16 @@ from cartnet.shop.accounts.results import (
     GuestSession,
     ResetLink,
 )
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.accounts.totp.handlers import TotpHandlers
 from cartnet.shop.accounts.usernames import skeleton
 from cartnet.shop.addresses.mail_addresses import is_address
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.identity import GET_ACCOUNT, WHOAMI, AccountArgs, OwnAccount
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.config.shop import ShopConfig
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.accounts.tables import AccountRow
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 RESET_MAILS_PER_HOUR_MAX: Final = 5
 """The most password reset mails sent to one account per hour."""

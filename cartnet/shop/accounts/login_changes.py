@@ -6,8 +6,6 @@ them. :mod:`cartnet.shop.notifications.notice_job` mails those of staff, and dro
 others.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

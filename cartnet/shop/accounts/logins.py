@@ -1,25 +1,35 @@
 """Login, logout and whoami, for customers and for the shop's operator."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
+from twisted.logger import Logger
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at, writers_version
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
+from cartnet.shop.accounts.calls import (
+    ChangePasswordArgs,
+    ConfirmedAccountArgs,
+    CredentialsArgs,
+    LoginArgs,
+    ResetPasswordArgs,
+)
 from cartnet.shop.accounts.commands import CloseSession, OpenSession
 from cartnet.shop.accounts.common_passwords import is_common
-from cartnet.shop.accounts.passwords import is_weak
+from cartnet.shop.accounts.passwords import Passwords, is_weak
 from cartnet.shop.accounts.results import Session
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.accounts.totp.calls import PasswordArgs
 from cartnet.shop.accounts.totp.codes import hash_code
 from cartnet.shop.accounts.totp.commands import CodeAttempt
 from cartnet.shop.accounts.totp.rules import CodeRefused
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.throttle import LoginAttempt, LoginFailures, rate_limited
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.tokens import (
@@ -28,23 +38,6 @@ from cartnet.shop.sessions.tokens import (
     new_token,
     was_issued_for,
 )
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.calls import (
-        ChangePasswordArgs,
-        ConfirmedAccountArgs,
-        CredentialsArgs,
-        LoginArgs,
-        ResetPasswordArgs,
-    )
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.accounts.tables import AccountRow
-    from cartnet.shop.accounts.totp.calls import PasswordArgs
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class Logins:

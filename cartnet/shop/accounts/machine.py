@@ -1,7 +1,5 @@
 """The account tables and commands of each group's state machine."""
 
-from __future__ import annotations
-
 from typing import Final, assert_never
 
 from cartnet.replication.objects.machine import CommandResult

@@ -3,36 +3,29 @@
 The whole cluster gets a single initial password.
 """
 
-from __future__ import annotations
-
 import base64
-from typing import TYPE_CHECKING, Final, Protocol
+from collections.abc import Callable
+from typing import Final, Protocol
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import EndSessions, SetOperatorPassword
+from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.accounts.rules import (
     find,
     may_have_old_sessions,
     needs_password_check,
 )
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.sessions.tables import SessionRow
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.accounts.tables import AccountRow
-
 
 PASSWORD_BYTES: Final = 15
 """The random bytes in a generated password, which encode to 20 characters."""

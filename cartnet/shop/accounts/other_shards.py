@@ -9,11 +9,10 @@ up. A deletion makes the other shards refuse all tickets so far, and starts agai
 account issues another. So no order can pass to an alias behind the deletion's back.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from contextlib import contextmanager
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -22,13 +21,9 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.tables import Tables
 
 ALIAS_PREFIX: Final = GUEST_PREFIX * 2
 """The prefix of every alias. No other guest's name begins with it."""

@@ -1,7 +1,5 @@
 """The file that holds the operator's generated password, written crash-safely."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from pathlib import Path

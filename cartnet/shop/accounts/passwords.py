@@ -1,8 +1,7 @@
 """Hashes passwords with Argon2id in threads, with a bounded queue."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from collections.abc import Callable
+from typing import Any, Final, Protocol
 
 from argon2 import PasswordHasher, Type, extract_parameters
 from argon2.exceptions import InvalidHashError, VerificationError
@@ -10,9 +9,6 @@ from twisted.internet.defer import Deferred, maybeDeferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
 
 HASHES_AT_ONCE_MAX: Final = 2
 """The most password hashes that are computed concurrently."""

@@ -1,7 +1,5 @@
 """Results and API responses for accounts, sessions, API tokens and staff."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.sessions.users import AccountIdentity

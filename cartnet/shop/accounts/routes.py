@@ -1,24 +1,27 @@
 """A balancer's routes for account and session calls."""
 
-from __future__ import annotations
-
 import zlib
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts import calls
 from cartnet.shop.accounts.common_passwords import common_password_error, is_common
 from cartnet.shop.accounts.results import Account, AccountCreated, MyRights, Session
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
-from cartnet.shop.accounts.shard_locator import ShardLocator
+from cartnet.shop.accounts.shard_locator import LocalLookup, ShardLocator
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.identity import GET_ACCOUNT, AccountArgs
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.throttle import AddressLoginLimit, RateLimit
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import (
     FORBIDDEN,
     OPERATOR,
@@ -26,16 +29,7 @@ from cartnet.shop.sessions.users import (
     is_guest,
     with_implied_rights,
 )
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.shard_locator import LocalLookup
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 RESET_REQUESTS_PER_MINUTE_MAX: Final = 10
 """The most password reset requests per minute from one client address. Further ones are

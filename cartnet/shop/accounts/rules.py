@@ -7,9 +7,7 @@ A guest also has an account, which has no password and lasts as long as the gues
 session.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -17,6 +15,13 @@ from cartnet.base import versions
 from cartnet.base.limits import SESSION_SECONDS_MAX, SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts.commands import (
+    CreateAccount,
+    CreateGuest,
+    OpenSession,
+    SetPassword,
+)
 from cartnet.shop.accounts.erasure import on_session_ended
 from cartnet.shop.accounts.other_shards import alias_of, names_of
 from cartnet.shop.accounts.results import (
@@ -35,15 +40,6 @@ from cartnet.shop.sessions.rules import (
 )
 from cartnet.shop.sessions.tables import SessionRow
 from cartnet.shop.sessions.users import OPERATOR, AccountDetails, is_guest
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.commands import (
-        CreateAccount,
-        CreateGuest,
-        OpenSession,
-        SetPassword,
-    )
 
 SESSIONS_PER_USER_MAX: Final = 100
 """The most sessions per user. A further login ends the oldest session."""

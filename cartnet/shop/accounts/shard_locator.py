@@ -1,19 +1,15 @@
 """Looks usernames up in the username-to-shard directory, and caches the results."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.calls import ASSIGN, LOCATE
 from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.api.sender import send
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.shards.clients import ShardClients
+from cartnet.shop.shards.clients import ShardClients
 
 LOCATED_USERS_MAX: Final = 100_000
 """The size of a balancer's LRU cache of shard assignments."""

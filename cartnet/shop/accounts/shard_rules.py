@@ -1,14 +1,14 @@
 """Applies a shard's account commands, including password resets."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, assert_never
+from typing import Final, assert_never
 
 from msgspec.structs import replace
 
 from cartnet.base.limits import SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import login_changes
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
@@ -21,18 +21,14 @@ from cartnet.shop.accounts.commands import (
     RevokeResets,
     SetPassword,
 )
+from cartnet.shop.accounts.login_changes import Change
 from cartnet.shop.accounts.tables import AccountRow, ResetTokenRow
 from cartnet.shop.carts import read_ahead
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.machines import idempotency, old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.sessions.tables import SessionRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.login_changes import Change
-    from cartnet.shop.sessions.users import AccountDetails
+from cartnet.shop.sessions.users import AccountDetails
 
 RESET_SECONDS_MAX: Final = 3600
 """The lifetime of a password reset link."""

@@ -1,28 +1,22 @@
 """The inventory group's handlers for API tokens and staff rights."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Callable
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import calls, staff_rules
 from cartnet.shop.accounts.apps.calls import CREATE_APP_KEY, LIST_APPS, CreateAppKeyArgs
 from cartnet.shop.accounts.apps.machine import Apps, list_apps
+from cartnet.shop.accounts.operator import OperatorAccount
 from cartnet.shop.accounts.results import AccountList, NewPassword, Staff, Tokens
 from cartnet.shop.accounts.tables import StaffMemberRow
 from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.accounts.usernames import directory_key
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.identity import FIND_STAFF, IdentityArgs, StaffRights
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.sessions.users import AccountIdentity
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.operator import OperatorAccount
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class StaffHandlers:

@@ -1,30 +1,25 @@
 """A balancer's routes for staff rights and API tokens."""
 
-from __future__ import annotations
-
 import base64
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
 import msgspec
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts import calls
 from cartnet.shop.accounts.apps.calls import CREATE_APP_KEY, CreateAppKeyArgs, NewAppKey
 from cartnet.shop.accounts.apps.keys import derive_key, derive_token
 from cartnet.shop.accounts.results import NewToken
+from cartnet.shop.accounts.routes import AccountRoutes
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.new_secret import new_secret
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.tokens import hash_token
 from cartnet.shop.sessions.users import FORBIDDEN
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.routes import AccountRoutes
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
 
 
 class StaffRoutes:

@@ -3,11 +3,10 @@
 The operator (the shop's administrator) has all rights, unless her password is common.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple, assert_never
+from typing import Final, NamedTuple, assert_never
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.commands import (
     CreateToken,
     PutStaff,
@@ -20,9 +19,6 @@ from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.machines.content_versions import OUTDATED, compute_version
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.users import FORBIDDEN, OPERATOR, RIGHTS
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 STAFF_MAX: Final = 100
 """The most staff accounts. Adding another fails with ``too_large``."""

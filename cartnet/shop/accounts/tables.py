@@ -1,7 +1,5 @@
 """Tables for accounts, sessions, API tokens, staff and the username directory."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

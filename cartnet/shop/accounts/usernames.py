@@ -6,8 +6,6 @@ version. Usernames are therefore limited to the characters of Unicode 3.2, which
 Python versions treat alike.
 """
 
-from __future__ import annotations
-
 import unicodedata
 from hashlib import sha256
 from typing import Final

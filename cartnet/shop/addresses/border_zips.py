@@ -5,8 +5,6 @@ list combines the US Census Bureau's ZIP Code Tabulation Areas of 2020 with the 
 codes in Avalara's rate tables.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 _BY_STATE: Final = {

@@ -3,14 +3,12 @@
 The data changes between versions of the library, so no state machine may use it.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from functools import cache
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import i18naddress
 from msgspec.structs import asdict, replace
@@ -18,10 +16,8 @@ from msgspec.structs import asdict, replace
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.shop.addresses.border_zips import BORDER_ZIPS
+from cartnet.shop.addresses.calls import AddressArgs
 from cartnet.shop.addresses.model import AddressForm, Countries, Place, PostalAddress
-
-if TYPE_CHECKING:
-    from cartnet.shop.addresses.calls import AddressArgs
 
 _FIELDS_BY_PLACEHOLDER: Final = {
     "N": ("name",),

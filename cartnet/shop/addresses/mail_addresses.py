@@ -4,8 +4,6 @@ Only syntax is checked. Dotless domains (``root@localhost``) and reserved ones
 (``shop.example``) are valid, and nothing is looked up.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from contextlib import suppress

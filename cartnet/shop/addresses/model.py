@@ -1,7 +1,5 @@
 """A postal address, and the description of a country's address form."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

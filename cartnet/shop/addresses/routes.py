@@ -1,15 +1,9 @@
 """A balancer's routes for countries and their address forms."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.shop.addresses import calls, countries
 from cartnet.shop.addresses.model import AddressForm, Countries
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.routing.routes import Routes
 
 
 class AddressRoutes:

@@ -21,8 +21,6 @@ that the group serves no clients until it is repaired. ``removed`` and ``not add
 mark replicas that are in the configuration but not in the group.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

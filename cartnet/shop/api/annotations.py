@@ -7,8 +7,6 @@ An annotation is metadata in an ``Annotated`` type. Decoding ignores it::
     reloads: Annotated[Trusted[Flag], Omittable(VERSION)] = False
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cache
 from typing import Annotated, Any, TypeVar, Union, get_args, get_origin, get_type_hints

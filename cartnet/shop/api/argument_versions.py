@@ -11,11 +11,9 @@ empty. Otherwise the argument is dropped on the way to an older process or group
 cannot have stored anything that an empty value would clear.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from functools import cache
 from typing import (
-    TYPE_CHECKING,
     Annotated,
     Any,
     Final,
@@ -35,9 +33,6 @@ from cartnet.shop.api.annotations import (
     annotated_fields,
 )
 from cartnet.shop.api.arguments import struct_fields
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
 
 _ANY_KEY: Final = "*"
 _EMPTY: Final[tuple[object, ...]] = (None, "", [], {})

@@ -3,8 +3,6 @@
 Decoding validates types and bounds, but never looks at the shop's state.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from typing import TYPE_CHECKING, Annotated, Any, Literal, Union, get_args, get_origin
 

@@ -38,14 +38,15 @@ These values of ``what`` help after a theft:
     the log could not be written.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
+from collections.abc import Container
 from functools import cache, partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.base.limits import SESSIONS_CACHED_MAX
@@ -54,18 +55,11 @@ from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import SafeToLog, annotated_fields
 from cartnet.shop.api.call import AnyCall
+from cartnet.shop.api.request_context import Handler, RequestContext
+from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.sessions.tokens import hash_token
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from collections.abc import Container
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.api.session_cache import SessionUserCache
 
 AUDIT_OTHERS_PER_MINUTE_MAX: Final = 60
 """The most rejected requests that each listening port writes to the audit log per

@@ -1,11 +1,8 @@
 """The definition of an API call."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 from typing import (
-    TYPE_CHECKING,
     Any,
     Literal,
     cast,
@@ -14,18 +11,16 @@ from typing import (
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.errors import Code
+from cartnet.replication.cluster.topology import Kind
+from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import SafeToLog, annotated_fields
 from cartnet.shop.api.argument_versions import ArgumentVersions
 from cartnet.shop.api.decoder import ArgumentDecoder
 from cartnet.shop.machines.commands import KeyedCommand
-
-if TYPE_CHECKING:
-    from cartnet.base.errors import Code
-    from cartnet.replication.cluster.topology import Kind
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.sessions.users import Right
+from cartnet.shop.sessions.users import Right
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
 """The kinds of caller to which a call can be restricted.

@@ -1,7 +1,5 @@
 """The calls that belong to no feature: those of a connection, replica or group."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.cluster.membership_view import MembershipReport

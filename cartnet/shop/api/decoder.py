@@ -1,7 +1,5 @@
 """Decodes and validates a call's arguments, and explains what is wrong with them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, Final
 

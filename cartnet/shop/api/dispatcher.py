@@ -1,26 +1,31 @@
 """Request dispatch, and the helpers that the handlers of all groups share."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 from msgspec.structs import force_setattr, replace
 from twisted.internet.defer import CancelledError, Deferred, fail
+from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
-from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.group import time_at, writers_version
-from cartnet.replication.objects.store import Versions
-from cartnet.replication.rpc.arguments import Arguments
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.store import Store, Versions
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.arguments import Arguments, RequireVersion
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api import calls
 from cartnet.shop.api.annotations import Needs, annotated_fields
 from cartnet.shop.api.audit import Audit
-from cartnet.shop.api.call import AnyCall
+from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.identity import WHOAMI
 from cartnet.shop.api.idle_sessions import SessionKeepAlive
@@ -36,21 +41,6 @@ from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.stored_rejections import reword
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.tokens import hash_token
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterable, Mapping
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.arguments import RequireVersion
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.call import Call
 
 
 class Listener:

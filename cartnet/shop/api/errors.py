@@ -1,7 +1,5 @@
 """Errors that the handlers and tasks of several features raise."""
 
-from __future__ import annotations
-
 from cartnet.base.errors import ApiError
 
 

@@ -5,28 +5,23 @@ the difference when the subscriber's connection is writable. A slow subscriber t
 gets merged changes and uses no extra memory.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, ClassVar, override
+from collections.abc import Callable, Collection
+from typing import Any, ClassVar, override
 
+from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
+
+from cartnet.base.environment import Environment
 from cartnet.base.limits import WATCH_KEEPALIVE_SECONDS
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import Sink
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.api.poller import CoalescingPoller
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Collection
-
-    from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import Sink
 
 type Listener = Callable[[Collection[str] | None], None]
 

@@ -3,8 +3,6 @@
 Each ``description`` completes the error message "NAME must be ...".
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, Final, Literal
 
 import msgspec

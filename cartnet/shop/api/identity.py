@@ -4,8 +4,6 @@ The accounts feature serves them. They are defined here because routing, which e
 feature builds on, sends them to check staff rights.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -5,28 +5,22 @@ session, with a log entry, only if less than the idle timeout is left. No reques
 for that entry to commit.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
+from collections.abc import Awaitable
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.store import Store
+from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.sessions.commands import ExtendSession
 from cartnet.shop.sessions.rules import time_left
 from cartnet.shop.sessions.tokens import hash_token
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.objects.store import Store
-    from cartnet.shop.api.request_context import Handler, RequestContext
 
 SESSION_IDLE_SLACK_SHARE: Final = 0.1
 """The margin by which an idle session may outlive its idle timeout.

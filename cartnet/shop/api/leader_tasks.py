@@ -1,26 +1,20 @@
 """Background tasks of a group's leader: initialise the group, and track clock skew."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Protocol
+from collections.abc import Awaitable, Callable
+from typing import Final, Protocol
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.group import clock_skew, group_id
+from cartnet.replication.objects.store import Store
 from cartnet.shop.api.errors import timed_out
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
 
 CLOCK_SKEW_CHECK_SECONDS: Final = 60.0
 """The interval at which a leader checks whether the replicated clock (the latest

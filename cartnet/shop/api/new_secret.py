@@ -1,18 +1,12 @@
 """Generates the secret that a call returns, such as an API token."""
 
-from __future__ import annotations
-
 import hmac
-from typing import TYPE_CHECKING
+from collections.abc import Callable
 
 import msgspec
 
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.sessions.tokens import TOKEN_BYTES
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.shop.api.request_context import RequestContext
 
 
 def new_secret(context: RequestContext, token_bytes: Callable[[int], bytes]) -> bytes:

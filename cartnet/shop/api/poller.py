@@ -1,18 +1,12 @@
 """A poller that merges bursts of wake-ups into few runs."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Coroutine
+from typing import Any
 
 from twisted.internet.defer import CancelledError, Deferred
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
-    from typing import Any
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 
 class CoalescingPoller:

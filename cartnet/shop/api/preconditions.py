@@ -4,8 +4,6 @@ A process or group that cannot check a condition refuses it. A condition stores 
 that the previous release could misread, so using one does not shut that release out.
 """
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from cartnet.base import versions

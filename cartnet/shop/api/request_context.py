@@ -1,18 +1,14 @@
 """The context that a handler receives for each request."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Generic, NewType, TypeVar
+from typing import Any, Generic, NewType, TypeVar
 
 import msgspec
 
-if TYPE_CHECKING:
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.call import AnyCall
-    from cartnet.shop.machines.callers import CallerKind
-
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.api.call import AnyCall
+from cartnet.shop.machines.callers import CallerKind
 
 A_co = TypeVar("A_co", covariant=True, default=object)
 

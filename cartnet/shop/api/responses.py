@@ -1,7 +1,5 @@
 """API responses that belong to no single feature."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -6,16 +6,12 @@ A transport is any function that takes a call's name and arguments, such as
     item = await send(inventory.call, GET_ITEM(item="tea"), resend=True)
 """
 
-from __future__ import annotations
+from collections.abc import Awaitable, Callable
+from typing import Any, Concatenate
 
-from typing import TYPE_CHECKING, Any, Concatenate
+import msgspec
 
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    import msgspec
-
-    from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.call import BoundCall
 
 
 async def send[**P, T](

@@ -3,21 +3,15 @@
 It must never be used to authenticate, because it remembers expired sessions too.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
-from typing import TYPE_CHECKING
+from collections.abc import Awaitable, Callable
 
 from twisted.internet.defer import CancelledError
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SESSIONS_CACHED_MAX
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.sessions.tokens import hash_token
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class SessionUserCache:

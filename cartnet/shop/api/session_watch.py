@@ -1,22 +1,15 @@
 """Ends a staff member's subscription soon after their login session has ended."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Coroutine
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
-    from typing import Any
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.replica.interfaces import Sink, Subscription
+from cartnet.replication.replica.interfaces import Sink, Subscription
 
 OPERATOR_WATCH_SECONDS: Final = 5.0
 """The interval at which a staff member's subscription checks that their session is

@@ -5,18 +5,13 @@ result is as fresh as that of a separate read. At most one read is in flight, an
 more is queued.
 """
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
 
 
 class _Waiter[T]:

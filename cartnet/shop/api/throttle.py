@@ -1,30 +1,17 @@
 """A sliding-window rate limit, and the throttling of failed logins."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
-
-from cartnet.replication.cluster.address import client_network
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.api.request_context import Handler, RequestContext
-
 import math
 from collections import OrderedDict, deque
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import Any, Final
 
 from msgspec.structs import replace
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_DELAY_SECONDS_MAX, LOGIN_FAILURES_REMEMBERED_MAX
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.api.request_context import Handler, RequestContext
+from cartnet.replication.cluster.address import client_network
+from cartnet.shop.api.request_context import Handler, RequestContext
 
 LOGIN_FAILURES_BEFORE_DELAY: Final = 5
 """The number of failed logins after which further attempts must wait, or else get

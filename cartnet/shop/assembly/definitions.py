@@ -4,23 +4,19 @@ The line protocol, HTTP, OpenAPI, WebSockets, the router and the tables in the
 documentation all use these definitions.
 """
 
-from __future__ import annotations
+from typing import Any, Final, get_args
 
-from typing import TYPE_CHECKING, Any, Final, get_args
+import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
+from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.call_table import CallTable
 from cartnet.shop.api.annotations import Omittable, annotated_fields
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.calls import LIST_KNOWN_GROUPS
 from cartnet.shop.assembly.feature import Topic
 from cartnet.shop.assembly.features import FEATURES
-
-if TYPE_CHECKING:
-    import msgspec
-
-    from cartnet.replication.rpc.arguments import Arguments
 
 PUBLIC_CALLS: Final = {
     topic: {

@@ -1,16 +1,24 @@
 """A balancer's handlers: the username-to-shard directory, and call routing."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.store import Store
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.results import ShardAssigned
+from cartnet.shop.accounts.shard_locator import LocalLookup
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTask, LeaderTasks, TaskGroup
@@ -19,26 +27,12 @@ from cartnet.shop.api.sender import send_raw
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.assembly.feature import InDirectory
 from cartnet.shop.assembly.features import FEATURES
+from cartnet.shop.assembly.router import Router
 from cartnet.shop.customers.returns import release_taken_names
 from cartnet.shop.orders.calls import PLACE_EVENTS
 from cartnet.shop.shards.calls import LIST_SHARDS, ShardNames
+from cartnet.shop.shards.follower import ShardMap
 from cartnet.shop.shards.keeper import MapKeeper
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.accounts.shard_locator import LocalLookup
-    from cartnet.shop.assembly.router import Router
-    from cartnet.shop.shards.follower import ShardMap
 
 LOCAL_LOOKUP_SECONDS_MAX: Final = 0.5
 """The longest that a balancer waits for its own copy of the username-to-shard

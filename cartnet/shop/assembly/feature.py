@@ -1,46 +1,41 @@
 """The description of a feature, and the objects that its handlers can build on."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass, field
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
 
+from twisted.logger import Logger
+
+from cartnet.base.environment import Environment
+from cartnet.config.shop import ShopConfig
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.accounts.handlers import MailLink
+from cartnet.shop.accounts.operator import OperatorAccount
+from cartnet.shop.accounts.passwords import Passwords
+from cartnet.shop.accounts.shard_locator import LocalLookup
+from cartnet.shop.api.call import AnyCall
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.leader_tasks import LeaderTask
+from cartnet.shop.carts.proposer import CartProposer
+from cartnet.shop.catalogue.cache_tracker import ItemTracker
+from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.shop.discounts.guess_limit import GuessLimit
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.machines.machine import Part
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.shop import ShopConfig
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.handlers import MailLink
-    from cartnet.shop.accounts.operator import OperatorAccount
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.accounts.shard_locator import LocalLookup
-    from cartnet.shop.api.call import AnyCall
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.carts.proposer import CartProposer
-    from cartnet.shop.catalogue.cache_tracker import ItemTracker
-    from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.discounts.guess_limit import GuessLimit
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_logo import LogoCache
-    from cartnet.shop.notifications.sending.mail_check import MailChecker
-    from cartnet.shop.notifications.subscriber_list import SubscriberList
-    from cartnet.shop.orders.feed import OrderFeed
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.payments.records import PaymentRecords
-    from cartnet.shop.payments.stripe.service import StripeService
-    from cartnet.shop.pictures.replica import PictureReplica
-    from cartnet.shop.pricing.cart_pricer import CartPricer
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.search.schema import Index
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
-    from cartnet.shop.shards.keeper import MapKeeper
+from cartnet.shop.notifications.mails.mail_logo import LogoCache
+from cartnet.shop.notifications.sending.mail_check import MailChecker
+from cartnet.shop.notifications.subscriber_list import SubscriberList
+from cartnet.shop.orders.feed import OrderFeed
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.payments.records import PaymentRecords
+from cartnet.shop.payments.stripe.service import StripeService
+from cartnet.shop.pictures.replica import PictureReplica
+from cartnet.shop.pricing.cart_pricer import CartPricer
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.search.schema import Index
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.shop_currency import ShopCurrency
+from cartnet.shop.shards.keeper import MapKeeper
 
 Topic = Literal["shopping", "accounts", "catalogue", "orders", "settings"]
 """The topic under which the manual's reference lists a feature's calls."""

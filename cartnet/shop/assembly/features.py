@@ -1,7 +1,5 @@
 """The list of the shop's features. A feature is registered here, and nowhere else."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -1,11 +1,15 @@
 """Assembles the inventory group's handlers and leader tasks from the features."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from twisted.internet.defer import Deferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet.base import versions
+from cartnet.base.environment import Environment
 from cartnet.base.timeouts import pause
 from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.group import (
@@ -14,39 +18,27 @@ from cartnet.replication.objects.group import (
     group_id,
     read_minimum_version,
 )
-from cartnet.shop.accounts.operator import OperatorAccount
+from cartnet.replication.objects.store import Store
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.accounts.operator import InitialPasswordStore, OperatorAccount
+from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.api.calls import GET_ORIGIN
 from cartnet.shop.api.dispatcher import Dispatcher
-from cartnet.shop.api.leader_tasks import LeaderTasks
+from cartnet.shop.api.leader_tasks import LeaderTask, LeaderTasks
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.responses import InventoryVersions
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.assembly.feature import InInventory
 from cartnet.shop.assembly.features import FEATURES
+from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.notifications.subscriber_list import SubscriberList
+from cartnet.shop.pictures.replica import PictureReplica
 from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
 from cartnet.shop.pricing.decimal_point import refuse_change_in_file
+from cartnet.shop.search.schema import Index
 from cartnet.shop.settings.opening import close_new_shop
 from cartnet.shop.settings.shop_currency import ShopCurrency
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.defer import Deferred
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.accounts.operator import InitialPasswordStore
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.notifications.sending.mail_check import MailChecker
-    from cartnet.shop.pictures.replica import PictureReplica
-    from cartnet.shop.search.schema import Index
-
 
 UPGRADE_WAIT_SECONDS: Final = 1.0
 """The longest that a newly created inventory group delays its first command, while it

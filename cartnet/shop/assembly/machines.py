@@ -1,30 +1,24 @@
 """The directory, shard and inventory state machines, built from the shop's features."""
 
-from __future__ import annotations
+from collections.abc import Iterator
+from typing import Final, assert_never
 
-from typing import TYPE_CHECKING, Final, assert_never
+import msgspec
 
+from cartnet.base.dbapi import Cursor
+from cartnet.replication.cluster.topology import Kind
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.replication.objects.machine import CommandResult, ReadAhead
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.carts import read_ahead
 from cartnet.shop.checkout import clients
-from cartnet.shop.machines.machine import RuleTable
+from cartnet.shop.machines.machine import Part, RuleTable
 from cartnet.shop.sales import rules as sales
 from cartnet.shop.settings.commands import SaveSettings
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    import msgspec
-
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.cluster.topology import Kind
-    from cartnet.replication.objects.machine import CommandResult, ReadAhead
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.machine import Part
 
 _DIRECTORY_PARTS: Final = [each.directory for each in FEATURES]
 _SHARD_PARTS: Final = [each.shard for each in FEATURES]

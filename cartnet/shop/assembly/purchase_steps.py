@@ -4,8 +4,6 @@ The problem ``checkouts`` begins when one of them keeps failing. A browser test 
 these lists against the calls that the storefront sends.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.shop.accounts.calls import CREATE_ACCOUNT, CREATE_GUEST, LOGIN

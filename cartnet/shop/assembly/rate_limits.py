@@ -1,27 +1,19 @@
 """The configured limits on calls per minute, for each client address and account."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Iterable
 from functools import partial
-from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
 
-from cartnet.config.shop import ALL_CALLS
+from cartnet.config.shop import ALL_CALLS, PerMinute, ShopConfig
 from cartnet.replication.cluster.address import client_network, is_loopback
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.shop.api.request_context import Handler, RequestContext
+from cartnet.shop.api.session_cache import SessionUserCache
 from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.assembly.definitions import ROUTED
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Iterable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.config.shop import PerMinute, ShopConfig
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.api.session_cache import SessionUserCache
-    from cartnet.shop.routing.rights import RightsChecker
+from cartnet.shop.routing.rights import RightsChecker
 
 
 def unknown_calls(shop: ShopConfig) -> list[str]:

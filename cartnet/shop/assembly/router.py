@@ -1,15 +1,20 @@
 """The router, through which every balancer and web server serves the whole shop API."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from twisted.internet.defer import Deferred, ensureDeferred, fail
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.calls import CREATE_GUEST
+from cartnet.shop.accounts.shard_locator import LocalLookup
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.identity import WHOAMI
@@ -21,9 +26,11 @@ from cartnet.shop.assembly.feature import InRouter
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.assembly.purchase_steps import SHARD_STEPS, SHOP_STEPS
 from cartnet.shop.assembly.rate_limits import CallRateLimits
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.cache_tracker import ItemTracker
 from cartnet.shop.checkout.failures import CheckoutFailures
 from cartnet.shop.discounts.guess_limit import GuessLimit
+from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.payments.records import PaymentRecords
@@ -33,20 +40,8 @@ from cartnet.shop.routing.forwarder import Forwarder
 from cartnet.shop.routing.routes import Routes
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.shop_currency import ShopCurrency, first_version_from
+from cartnet.shop.shards.follower import ShardMap
 from cartnet.shop.shards.release_gate import ReleaseGate
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.accounts.shard_locator import LocalLookup
-    from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.notifications.mails.mail_logo import LogoCache
-    from cartnet.shop.shards.follower import ShardMap
 
 
 class Router:

@@ -1,16 +1,25 @@
 """Assembles a shard's handlers and leader tasks from the features."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Coroutine
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from twisted.internet.defer import Deferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.handlers import MailLink
+from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTasks
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.assembly.feature import InShard
 from cartnet.shop.assembly.features import FEATURES
@@ -21,26 +30,11 @@ from cartnet.shop.customers import released_names
 from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.event_reports import EventReporter
 from cartnet.shop.pricing.currency_recorder import CurrencyRecorder
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.shop_currency import ShopCurrency, first_version_from
 from cartnet.shop.shards.calls import GET_GROUP_ID, ShardIdentity
 from cartnet.shop.shards.clients import suspended_shard
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.shards.follower import ShardMap
+from cartnet.shop.shards.follower import ShardMap
 
 
 class ShardHandlers:

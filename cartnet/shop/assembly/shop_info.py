@@ -1,7 +1,5 @@
 """The call ``get_shop``, which returns the public settings."""
 
-from __future__ import annotations
-
 from typing import Any, Final, get_type_hints
 
 import msgspec

@@ -1,17 +1,13 @@
 """The route of ``get_shop``."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.assembly.shop_info import GET_SHOP, shop_info
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
 class ShopInfoRoutes:

@@ -9,35 +9,29 @@ A replica answers whatever its format. A new group could otherwise never form, a
 group that lost its files during an upgrade would find no witness.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
 from cartnet.base.timeouts import gather, pause
-from cartnet.replication.cluster.topology import BALANCERS, INVENTORY
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.cluster.topology import BALANCERS, INVENTORY, Group, Topology
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.quorum import majority
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.api.calls import LIST_KNOWN_GROUPS
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.responses import KnownGroups
 from cartnet.shop.orders import events
 from cartnet.shop.orders.feed_offsets import shards_with_orders
 from cartnet.shop.sessions.users import GUEST_PREFIX
 from cartnet.shop.shards.rules import all_shards
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 WITNESS_WAIT_SECONDS: Final = 2.0
 """The longest that a new group waits for another group's replicas to start."""

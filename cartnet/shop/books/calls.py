@@ -1,7 +1,5 @@
 """API calls and their arguments for invoices, credit notes and the tax report."""
 
-from __future__ import annotations
-
 from datetime import date
 from typing import Annotated, Final
 

@@ -1,7 +1,5 @@
 """Log commands for the books. Only ``StartInvoiceSeries`` needs an idempotency key."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.books.results import AssignedNumber, LedgerEntry, Letterhead
 from cartnet.shop.machines.commands import KeyedCommand

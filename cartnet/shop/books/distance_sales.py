@@ -4,23 +4,17 @@ A shop may charge its own VAT rates until these sales exceed the threshold in th
 current or the previous calendar year (Directive 2006/112/EC, Article 59c).
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final
 
 from cartnet.base.arithmetic import parse_percent
 from cartnet.shop.addresses.model import EU_COUNTRIES
-from cartnet.shop.books.results import DistanceSales, YearSales
+from cartnet.shop.books.results import DistanceSales, TaxReportRow, YearSales
 from cartnet.shop.pricing import vat_area
 from cartnet.shop.pricing.tax import saved_rates
 from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
-
-    from cartnet.shop.books.results import TaxReportRow
-    from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.model import Settings
 
 THRESHOLD_CENTS: Final = 1_000_000
 

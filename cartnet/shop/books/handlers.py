@@ -1,12 +1,11 @@
 """The inventory group's handler that numbers invoices and credit notes."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
 from cartnet.base.logs.terminal import warn
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.books import calls
 from cartnet.shop.books.commands import NumberDocuments
 from cartnet.shop.books.letterhead import letterhead_of
@@ -15,11 +14,6 @@ from cartnet.shop.documents.days import date_at
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.model import settings_from_file
 from cartnet.shop.tax_table import lookup as tax_table
-
-if TYPE_CHECKING:
-    from cartnet.config.shop import ShopConfig
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class LedgerHandlers:

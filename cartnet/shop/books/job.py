@@ -1,24 +1,20 @@
 """The background job that numbers the shards' invoices and credit notes."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import gather, pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.books import calls
 from cartnet.shop.books.ledger import group_id_of
 from cartnet.shop.books.results import DocumentTasks
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.jobs.base import POLL_SECONDS, ShardJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.pricing.tax import home_of
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
 
 COMPARISON_SECONDS: Final = 300
 """The interval at which each shard's count of invoices and credit notes is compared

@@ -4,15 +4,16 @@ This runs in the inventory's state machine. A number and its ledger row are writ
 one log entry, so a series of numbers has no gaps (guarantee B1).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books import series
+from cartnet.shop.books.commands import NumberDocuments, ReconcileLedger
 from cartnet.shop.books.results import (
     AssignedNumber,
     AssignedNumbers,
@@ -26,12 +27,6 @@ from cartnet.shop.documents.results import LEGACY_SERIES, RateTotal
 from cartnet.shop.documents.rules import make_id, parse_id
 from cartnet.shop.notifications.tables import DocumentMailRow
 from cartnet.shop.orders.rules import INDEX_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.books.commands import NumberDocuments, ReconcileLedger
 
 _IN_RANGE: Final = (
     "group_id = ? AND (log_index, part) > (?, ?) AND (log_index, part) <= (?, ?)"

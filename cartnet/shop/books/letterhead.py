@@ -1,30 +1,25 @@
 """Copies the shop's current settings into an invoice when it is numbered."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import asdict, replace
 
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.books.results import Letterhead
-from cartnet.shop.documents.results import LEGACY_SERIES, Issuer
+from cartnet.shop.documents.results import LEGACY_SERIES, Document, Issuer
 from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing import vat_area
 from cartnet.shop.pricing.tax import find_fallback, home_of
 from cartnet.shop.settings.entries import OTHER_COUNTRIES
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.seller_fields import (
     ADDRESS_FIELDS,
     is_in_address,
     is_in_bank_details,
 )
-
-if TYPE_CHECKING:
-    from cartnet.shop.documents.results import Document
-    from cartnet.shop.settings.model import Settings
-    from cartnet.shop.tax_table.tables import TaxTableRow
+from cartnet.shop.tax_table.tables import TaxTableRow
 
 _DUTCH_TOWN: Final = re.compile(r"(?:NL-)?([0-9]{4} ?[A-Z]{2}),? +(.+)")
 

@@ -1,7 +1,5 @@
 """The bookkeeping tables and commands of the inventory's and shards' state machines."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.machine import CommandResult

@@ -1,15 +1,15 @@
 """Lists the ledger's invoices and credit notes, and sums them for the tax report."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.arithmetic import parse_percent
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books import ledger
 from cartnet.shop.books.results import (
     LedgerPage,
@@ -22,12 +22,7 @@ from cartnet.shop.documents import days
 from cartnet.shop.documents.results import TEST_SERIES
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.orders.rules import INDEX_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.books.calls import ListDocumentsArgs, PeriodArgs, SumLedgerArgs
+lazy from cartnet.shop.books.calls import ListDocumentsArgs, PeriodArgs, SumLedgerArgs
 
 ROWS_SUMMED_AT_ONCE_MAX: Final = 200
 """The most ledger rows that one read sums, so that a long report delays nobody."""

@@ -1,7 +1,5 @@
 """Results and API responses for the books. Amounts are in minor units."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

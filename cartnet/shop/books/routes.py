@@ -1,31 +1,26 @@
 """A balancer's routes for invoices, credit notes and the tax report."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.books import calls, distance_sales
 from cartnet.shop.books.reports import TaxSums
-from cartnet.shop.books.results import DistanceSales
+from cartnet.shop.books.results import DistanceSales, TaxReport
 from cartnet.shop.documents.calls import READ_DOCUMENT
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, GetOrderArgs, ViewOrderArgs
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.arguments import NoArguments
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.books.results import TaxReport
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 
 _REUSE_SECONDS: Final = 3600
 _REUSED_PAGES_MIN: Final = 5

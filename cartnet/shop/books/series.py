@@ -3,15 +3,16 @@
 These rules run in the inventory's state machine.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, date, datetime, timedelta
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.books.commands import StartInvoiceSeries
 from cartnet.shop.books.results import Series, SeriesList
 from cartnet.shop.books.tables import LedgerRow, SeriesRow
 from cartnet.shop.documents import days
@@ -21,11 +22,6 @@ from cartnet.shop.documents.tables import BooksRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.restores import rules as reviews
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.books.commands import StartInvoiceSeries
 
 FIRST_PREFIX: Final = "INV-"
 """The prefix of a new shop's invoice numbers, until its owner starts another series."""

@@ -1,23 +1,19 @@
 """A shard's handlers for the internal calls about its documents."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
 
 from msgspec.structs import asdict
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.books import calls, shard_rules
 from cartnet.shop.books.commands import EraseBuyers
 from cartnet.shop.books.results import Progress
 from cartnet.shop.documents.calls import READ_DOCUMENT, ReadDocumentArgs
+from cartnet.shop.documents.results import Document
 from cartnet.shop.orders.commands import StoreLegacyDocuments
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.documents.results import Document
 
 _LEGACY_ORDERS_IN_FLIGHT: Final = 8
 """The most old orders (from before bookkeeping began) whose invoices and credit notes

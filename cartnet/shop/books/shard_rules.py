@@ -3,15 +3,16 @@
 They list the documents, store their numbers, and erase deleted customers' details.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.limits import JSON_DELIMITERS_MAX
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.books.commands import FinishDocuments
 from cartnet.shop.books.letterhead import has_untaxed_part, with_letterhead
 from cartnet.shop.books.results import (
     DocumentCounts,
@@ -22,19 +23,12 @@ from cartnet.shop.books.results import (
 )
 from cartnet.shop.documents import days
 from cartnet.shop.documents import rules as documents
-from cartnet.shop.documents.results import LEGACY_SERIES, RateTotal
+from cartnet.shop.documents.results import LEGACY_SERIES, Document, RateTotal
 from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.books.commands import FinishDocuments
-    from cartnet.shop.documents.results import Document
 
 DOCUMENTS_AT_ONCE_MAX: Final = 256
 """The most documents, or older orders without documents, that one step of the numbering

@@ -1,7 +1,5 @@
 """Skips order and invoice numbers that a shop may have used, without a review."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from cartnet.base import versions

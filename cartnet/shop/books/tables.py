@@ -1,7 +1,5 @@
 """The inventory group's bookkeeping tables. They hold no personal data."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

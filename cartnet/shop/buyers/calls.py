@@ -1,7 +1,5 @@
 """API calls for the list of buyers, with their arguments and responses."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 import msgspec

@@ -3,8 +3,6 @@
 An order's billing name and address take precedence over those of its recipient.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -10,15 +10,13 @@ finds "030 / 123 45 67".
 
 # ruff: noqa: S608 (the SQL is made of constants)
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.accounts import email_lookup
 from cartnet.shop.addresses.mail_addresses import is_address
 from cartnet.shop.buyers.details import Source, most_trusted, of_contact
@@ -36,10 +34,7 @@ from cartnet.shop.orders.tables import (
     trial_column,
 )
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.buyers import calls
+lazy from cartnet.shop.buyers import calls
 
 OTHER_MATCHES_MAX: Final = 10
 """The most accounts, and customers without an email address, on a page of buyers."""

@@ -4,34 +4,32 @@ A guest's orders can be on any shard, so every shard must respond. The route wal
 orders, newest first, and lists a buyer only at her last one that matches.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from itertools import groupby
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import asdict, replace
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.buyers import calls
 from cartnet.shop.buyers.details import BuyerDetails, Source, combine
-from cartnet.shop.buyers.queries import OTHER_MATCHES_MAX
+from cartnet.shop.buyers.queries import (
+    OTHER_MATCHES_MAX,
+    BuyerOrder,
+    BuyerOrders,
+    FoundAccount,
+)
 from cartnet.shop.order_index.indexer import INDEX_ORDERS
 from cartnet.shop.orders.contacts import fold_email, normalise, phone_ending
 from cartnet.shop.orders.search.criteria import OrderPosition
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import FORBIDDEN
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.buyers.queries import BuyerOrder, BuyerOrders, FoundAccount
-    from cartnet.shop.routing.routes import Routes
-
 
 _BATCHES_INDEXED_MAX: Final = 4
 

@@ -1,7 +1,5 @@
 """API calls and their arguments for carts."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 from msgspec.structs import force_setattr

@@ -1,7 +1,5 @@
 """Log commands for carts."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, override
 
 import msgspec

@@ -1,27 +1,21 @@
 """The cart feed, which sends a cart to its user's sessions whenever it changes."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple, override
+from typing import Final, NamedTuple, override
 
 import msgspec
 from msgspec.structs import replace
+from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import Sink
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.carts.results import CHECKOUT_TAKES
+from cartnet.shop.carts.results import CHECKOUT_TAKES, Cart
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.carts.results import Cart
 
 FEED_SHARE_OF_TIME: Final = 0.05
 """The largest fraction of time that the cart feed spends polling for changes. A slow

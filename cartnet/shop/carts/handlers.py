@@ -1,8 +1,7 @@
 """A shard's handlers for cart calls."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, override
+from collections.abc import Awaitable
+from typing import Any, override
 
 import msgspec
 from msgspec.structs import replace
@@ -10,28 +9,22 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.api.dispatcher import Listener
-from cartnet.shop.api.request_context import Response
+from cartnet.shop.api.dispatcher import Dispatcher, Listener
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.carts import calls
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
 from cartnet.shop.carts.feed import CartChanges, CartFeed
 from cartnet.shop.carts.machine import known_result
+from cartnet.shop.carts.proposer import CartProposer
 from cartnet.shop.carts.results import CHECKOUT_TAKES, Cart, CartFrozen
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import TextLimits
 from cartnet.shop.machines.commands import KeyedCommand
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
-
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.carts.proposer import CartProposer
 
 
 class _FoundItem(msgspec.Struct):

@@ -5,8 +5,6 @@ only then against the cart. A retry therefore gets its stored outcome even if th
 has changed since.
 """
 
-from __future__ import annotations
-
 from typing import Final, assert_never
 
 from msgspec.structs import replace

@@ -1,28 +1,23 @@
 """Proposes commands on a cart, for the cart's and the checkout's handlers."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable
+from typing import Any
 
 import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.carts.calls import FIND_ITEM
 from cartnet.shop.carts.results import CartFrozen
 from cartnet.shop.machines.commands import KeyedCommand
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class CartProposer:

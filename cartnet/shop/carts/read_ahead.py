@@ -4,20 +4,16 @@ This is done for recent sessions when a replica starts, and for new guests befor
 version 11. A cache miss costs a database transaction, and delays all later log entries.
 """
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from cartnet.base.dbapi import Cursor
 from cartnet.base.limits import OBJECTS_CACHED_MAX
+from cartnet.replication.objects.machine import ReadAhead
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import idempotency
 from cartnet.shop.sessions.tables import SessionRow
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.objects.machine import ReadAhead
-    from cartnet.replication.objects.tables import Tables
 
 SESSIONS_READ_AHEAD_MAX: Final = 20_000
 """The number of recent sessions that are preloaded, with their carts, at start-up."""

@@ -1,7 +1,5 @@
 """Results and API responses for carts."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

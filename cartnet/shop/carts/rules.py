@@ -4,16 +4,16 @@ A cart is frozen (cannot be changed) while its checkout is pending. Carts do not
 or reserve stock, and hold no item names or prices.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import interned
-from cartnet.replication.objects.tables import CacheView, padded
+from cartnet.replication.objects.tables import CacheView, Tables, padded
+from cartnet.shop.carts.commands import CartItem, SetCartTexts
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.carts.texts import (
@@ -26,13 +26,6 @@ from cartnet.shop.carts.texts import (
 )
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.sessions.tables import SessionRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.carts.commands import CartItem, SetCartTexts
-
 
 LINES_TOO_MANY: Final = stored_rejection(
     "too_large", f"A cart holds at most {CART_LINES_MAX} different items."

@@ -1,7 +1,5 @@
 """Tables for carts."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

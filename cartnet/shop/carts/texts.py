@@ -5,25 +5,20 @@ remaining units have no text. Texts are never trimmed or normalised, and their l
 are counted in code points. If an item lists choices, the chosen value is the text.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Sequence
 from hashlib import sha256
-from typing import TYPE_CHECKING, Annotated, Final, Literal
+from typing import Annotated, Final, Literal
 
 import msgspec
 
 from cartnet.base import versions
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.field_types import Quantity
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.replication.objects.commands import CommandRejected
 
 CART_TEXT_BYTES_MAX: Final = 16 * 1024
 """The most personal text in a cart or an order, measured as the JSON of its `texts`."""

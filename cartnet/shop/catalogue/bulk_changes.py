@@ -1,12 +1,12 @@
 """Changes, adds and removes several catalogue items atomically, in one log entry."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Sequence
+from typing import Any, Final
 
 from cartnet.base.limits import ITEM_IDS_MAX, STOCK_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import (
     expected_prices,
@@ -17,18 +17,12 @@ from cartnet.shop.catalogue import (
     view,
 )
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue.commands import StagedItem, given_fields
+from cartnet.shop.catalogue.commands import ChangeItems, StagedItem, given_fields
+from cartnet.shop.catalogue.details import ItemChange
 from cartnet.shop.catalogue.inheritance.plan import plan_edit
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.commands import ChangeItems
-    from cartnet.shop.catalogue.details import ItemChange
 
 TOO_MANY: Final = stored_rejection(
     "too_large", f"One call changes at most {ITEM_IDS_MAX} items: use an import."

@@ -1,24 +1,18 @@
 """A balancer's cache of the catalogue, kept up to date by the inventory's feed."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Callable, Collection, Iterable
+from typing import Any, Final
 
 import msgspec
 from twisted.internet import defer
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
+from cartnet.replication.client.interfaces import Client, WatchHandle
 from cartnet.shop.api.feeds import STALE_EVENTS_MAX
 from cartnet.shop.catalogue.results import CatalogueChanges, Inventory, Item
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client, WatchHandle
 
 type Listener = Callable[[Collection[str] | None], None]
 

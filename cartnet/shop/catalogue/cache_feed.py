@@ -1,22 +1,16 @@
 """Serves ``watch_inventory`` at a balancer, from its catalogue cache."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, override
+from collections.abc import Callable
+from typing import override
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.limits import LINE_BYTES_MAX, WATCH_KEEPALIVE_SECONDS
+from cartnet.replication.replica.interfaces import Sink
 from cartnet.shop.api.feeds import Feed, FeedSubscription
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.feed import too_large_to_watch
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.catalogue.cache import CatalogueCache
 
 TICK_SECONDS = (5 - WATCH_KEEPALIVE_SECONDS) / 2
 """The interval at which keep-alives are checked, short enough that every subscriber

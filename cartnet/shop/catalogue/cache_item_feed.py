@@ -1,29 +1,26 @@
 """Serves ``watch_items`` at a balancer, from its catalogue cache."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, override
+from collections.abc import Callable, Sequence
+from typing import Final, override
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.replica.interfaces import Sink
 from cartnet.shop.api.feeds import Feed, FeedSubscription
 from cartnet.shop.catalogue.cache_feed import (
     EVENT_BYTES_MAX,
     QUIET_SECONDS_MAX,
     TICK_SECONDS,
 )
-from cartnet.shop.catalogue.cache_tracker import ITEMS_PER_MESSAGE, Interest
+from cartnet.shop.catalogue.cache_tracker import (
+    ITEMS_PER_MESSAGE,
+    Interest,
+    ItemTracker,
+)
 from cartnet.shop.catalogue.results import Item
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.catalogue.cache_tracker import ItemTracker
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 WATCHED_ITEMS_MAX: Final = 50_000
 """The maximum number of distinct items that the clients of one balancer or web server

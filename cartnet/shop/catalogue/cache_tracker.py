@@ -1,27 +1,21 @@
 """Tracks the catalogue items that carts and watchers need, fetching uncached ones."""
 
-from __future__ import annotations
-
 import math
 from collections import OrderedDict
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.catalogue.results import Item
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.catalogue.cache import CatalogueCache
 
 ITEMS_PER_MESSAGE: Final = 50
 """This many items always fit into one protocol line."""

@@ -1,7 +1,5 @@
 """API calls and their arguments for items, stock and imports."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Protocol, override
 
 from msgspec import Meta

@@ -1,7 +1,5 @@
 """Log commands for items, stock and imports."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import TYPE_CHECKING, Annotated, Any, Final, override
 

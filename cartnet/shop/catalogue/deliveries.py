@@ -5,9 +5,8 @@ each item got instead of the whole file, so it also recognises a file that was s
 again or corrected. One log entry checks the lines, adds them and records them.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Final
+from collections.abc import Collection
+from typing import Annotated, Final
 
 import msgspec
 from msgspec import Meta
@@ -33,9 +32,6 @@ from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.commands import CHANGES_ANY_ITEM
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.machine import Part
-
-if TYPE_CHECKING:
-    from collections.abc import Collection
 
 DELIVERY_ITEMS_MAX: Final = 1_000
 """The most items whose stock one delivery changes."""

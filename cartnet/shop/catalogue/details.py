@@ -6,11 +6,9 @@ the next release begins, the declaration needs the same ``Since`` as the column,
 ``ClearedByZero`` if 0 clears it. A text, integer or boolean field needs no other code.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Sequence
 from typing import (
-    TYPE_CHECKING,
     Annotated,
     Any,
     Final,
@@ -50,9 +48,6 @@ from cartnet.shop.api.field_types import (
 from cartnet.shop.carts.texts import is_visible
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.settings.field_types import DELIVERY_DAYS_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 ID_SEPARATOR: Final = "~~"
 """Separates a row's id from the choices of a variant that an import has made from it.

@@ -3,18 +3,13 @@
 A client that computes new prices from old ones can thus not overwrite a later edit.
 """
 
-from __future__ import annotations
+from collections.abc import Iterable, Mapping
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.catalogue.details import ItemChange
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.shop.catalogue.details import ItemChange
-    from cartnet.shop.catalogue.tables import ItemRow
 
 _NAMED_ITEMS_MAX: Final = 10
 

@@ -1,30 +1,24 @@
 """Serves ``watch_inventory`` from any replica of the inventory group."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 import msgspec
+from twisted.internet.interfaces import IDelayedCall
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import Sink
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.results import CatalogueChanges
 from cartnet.shop.catalogue.rules import changes
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IDelayedCall
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import Sink
 
 FEED_REVISIONS_AT_ONCE_MAX: Final = 64
 """The most queries in one poll of the catalogue feed. Subscribers that are at the same

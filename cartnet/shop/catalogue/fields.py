@@ -1,7 +1,5 @@
 """Applies the fields of a command or of an import to an item's row."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """The check digit of a GTIN, which is the number under a product's barcode."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,9 +1,8 @@
 """The inventory group's handlers for reading and changing items."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, cast, override
+from typing import Any, cast, override
 
 from msgspec.structs import replace
 
@@ -11,12 +10,14 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import staff_rules
-from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.dispatcher import Dispatcher, Listener
 from cartnet.shop.api.errors import read_timed_out
-from cartnet.shop.api.request_context import Response
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.carts.calls import FIND_ITEM, FindItemArgs
 from cartnet.shop.carts.results import ItemForSale
@@ -42,6 +43,7 @@ from cartnet.shop.catalogue.machine import ITEM_UNKNOWN
 from cartnet.shop.catalogue.merger import ImportMerger
 from cartnet.shop.catalogue.plain_descriptions import with_plain_descriptions
 from cartnet.shop.catalogue.results import (
+    DescribedItem,
     DescribedItems,
     ImportStatus,
     Inventory,
@@ -49,15 +51,6 @@ from cartnet.shop.catalogue.results import (
 )
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.users import FORBIDDEN
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.catalogue.results import DescribedItem
 
 
 class CatalogueHandlers(Listener):

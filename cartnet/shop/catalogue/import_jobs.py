@@ -10,9 +10,8 @@ A job that renames a category scans the stored items instead of staging any, and
 itself; see :mod:`cartnet.shop.catalogue.renaming.rename_rules`.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Literal, assert_never
+from collections.abc import Sequence
+from typing import Final, Literal, assert_never
 
 import msgspec
 from msgspec.structs import replace
@@ -21,6 +20,7 @@ from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import (
     expected_prices,
     fields,
@@ -54,11 +54,6 @@ from cartnet.shop.catalogue.tables import (
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 JobCommand = BeginImport | AddImportItems | CommitImport | CancelImport
 

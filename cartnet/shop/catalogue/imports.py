@@ -1,13 +1,12 @@
 """Small catalogue imports: parts are staged, then one log entry applies them all."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import (
     expected_prices,
     fields,
@@ -18,15 +17,11 @@ from cartnet.shop.catalogue import (
     view,
 )
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.commands import ImportItems, StagedItem, StageItems
 from cartnet.shop.catalogue.inheritance.plan import plan_edit
 from cartnet.shop.catalogue.results import Imported, Staged
 from cartnet.shop.catalogue.tables import ItemRow, StagedItemsRow
 from cartnet.shop.machines.results import NEEDS_VERSION
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.commands import ImportItems, StageItems
 
 STAGED_SECONDS_MAX: Final = 3600
 """A staged catalogue import is discarded if it is not committed within this time."""

@@ -4,9 +4,8 @@ Such a file cannot show which of its cells are new. The importer therefore compa
 with these values, so that an old file undoes neither sales nor the owner's changes.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Final
+from collections.abc import Sequence
+from typing import Annotated, Final
 
 import msgspec
 from msgspec import Meta
@@ -25,9 +24,6 @@ from cartnet.shop.catalogue import view
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 _Checksum = Annotated[
     str, Meta(pattern=r"\A[0-9a-f]{1,16}\Z", description="1 to 16 hexadecimal digits")

@@ -1,18 +1,12 @@
 """Queues the owner's notice when a sale makes an item's stock run low."""
 
-from __future__ import annotations
+from collections.abc import Iterable, Mapping
 
-from typing import TYPE_CHECKING
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.machines import daily_notices
 from cartnet.shop.settings import rules as settings
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.tables import ItemRow
 
 
 def read_threshold(tables: Tables) -> int | None:

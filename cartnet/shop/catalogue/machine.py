@@ -7,8 +7,6 @@ staff have added and removed. This lets stock be audited at every index (S7):
 restocked.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from hashlib import sha256
 from typing import Final, assert_never

@@ -1,19 +1,15 @@
 """Drives the background work of import jobs at the inventory group's leader."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.api.poller import CoalescingPoller
 from cartnet.shop.catalogue import import_jobs
 from cartnet.shop.catalogue.commands import ContinueImport
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
 
 IDLE_SECONDS: Final = 1.0
 """The pause before the leader looks for work again, if it found none or failed."""

@@ -1,7 +1,5 @@
 """The net content of an item, such as ``0.75 l``."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 

@@ -1,18 +1,12 @@
 """Tells a web server whether its cached pages still show the current catalogue."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import view
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.model import Settings
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 
 class PageRevision(msgspec.Struct, frozen=True):

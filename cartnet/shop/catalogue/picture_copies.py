@@ -5,9 +5,8 @@ command can therefore continue after an interruption. A later catalogue import t
 lists the same URLs also keeps using the copies.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 
@@ -20,9 +19,6 @@ from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.pictures.links import links_of, with_copies
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 
 @stored("picture_copies", "url")

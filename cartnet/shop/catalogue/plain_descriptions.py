@@ -4,18 +4,14 @@ The leader does this before it proposes a change, because replicas with differen
 versions of the Markdown parser must still store the same text.
 """
 
-from __future__ import annotations
-
 from functools import cache
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec.structs import replace
 
+from cartnet.base.environment import Environment
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.commands import Command
 
 
 async def with_plain_descriptions[C: "Command"](

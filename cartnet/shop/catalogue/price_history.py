@@ -15,27 +15,21 @@ items count as offered, and only a sale's start or an edit of the price begins a
 reduction. Both rules store one format, because two releases may share PostgreSQL.
 """
 
-from __future__ import annotations
-
 from bisect import bisect
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import sale_prices
-from cartnet.shop.catalogue.tables import CURRENT_SALES, IMPORT_SALES, SalesRow
+from cartnet.shop.catalogue.sale_prices import Schedule
+from cartnet.shop.catalogue.tables import CURRENT_SALES, IMPORT_SALES, ItemRow, SalesRow
 from cartnet.shop.machines import old_rules
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.sale_prices import Schedule
-    from cartnet.shop.catalogue.tables import ItemRow
 
 PRIOR_PRICE_SECONDS: Final = 30 * 24 * 3600
 """The length of the time before a reduction in which the lowest price is sought."""

@@ -1,7 +1,5 @@
 """Results and API responses for items, stock and imports."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import msgspec

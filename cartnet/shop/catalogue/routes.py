@@ -1,42 +1,34 @@
 """A balancer's routes for catalogue calls, served from its cache or forwarded."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
-from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.api.request_context import Response
+from cartnet.replication.replica.interfaces import Sink, Subscription, WatchResult
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.catalogue import calls
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.catalogue.cache_item_feed import ItemFeed
+from cartnet.shop.catalogue.cache_tracker import ItemTracker
 from cartnet.shop.catalogue.feed import too_large_to_watch
 from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.catalogue.results import (
     Inventory,
     InventoryChanged,
+    Item,
     Items,
     SelectedItems,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.replica.interfaces import Sink, Subscription
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.catalogue.cache_tracker import ItemTracker
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 
 
 class CatalogueRoutes:

@@ -1,10 +1,9 @@
 """Items in the inventory group's state machine: their responses, changes and stock."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -16,6 +15,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import (
     fields,
     price_history,
@@ -36,15 +36,10 @@ from cartnet.shop.catalogue.results import (
     SelectedItems,
 )
 from cartnet.shop.catalogue.sale_periods import SalePeriods
+from cartnet.shop.catalogue.sale_prices import Schedule
 from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.sale_prices import Schedule
 
 INITIAL_ITEMS: Final = (
     Item("A", "Item A", 100, 100),

@@ -1,20 +1,16 @@
 """Finds the period of an item's running sale, or else of its next one."""
 
-from __future__ import annotations
-
 from functools import cache, partial
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import fields, price_history, sale_prices
 from cartnet.shop.catalogue.results import SalePeriod
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.settings.rules import sale_notice_days
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.tables import ItemRow
 
 _DAY_SECONDS: Final = 24 * 3600
 

@@ -7,10 +7,9 @@ An item can also have a sale of its own, whose start and end are written to its 
 (:mod:`cartnet.shop.sales.item_sales`). Sales never add up: the lowest price applies.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from functools import lru_cache
-from typing import TYPE_CHECKING, Annotated, Final, Literal, NamedTuple
+from typing import Annotated, Final, Literal, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -20,16 +19,11 @@ from cartnet.base.arithmetic import parse_percent, percent_of
 from cartnet.base.categories import category_path, path_and_ancestors
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import Since
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.details import ItemChange
 from cartnet.shop.catalogue.tables import CURRENT_SALES, ItemRow, SalesRow
 from cartnet.shop.discounts.selection import Selection
 from cartnet.shop.machines import owner_notices
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.replication.objects.tables import Tables
-
 
 SaleState = Literal["scheduled", "running", "ended"]
 

@@ -6,10 +6,8 @@ stored only once those releases can no longer join the shop. Until then it is co
 from the items and cached.
 """
 
-from __future__ import annotations
-
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -20,8 +18,11 @@ from cartnet.base.limits import (
     PRICE_MAX,
     SMALL_CATALOGUE_ITEMS_MAX,
 )
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version, version
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import expected_prices, fields, sale_prices, view
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import SALES_DETAILS
 from cartnet.shop.catalogue.renaming import renames
 from cartnet.shop.catalogue.tables import (
@@ -34,11 +35,6 @@ from cartnet.shop.catalogue.tables import (
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.commands import StagedItem
 
 SMALL_CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
 """The largest encoded size of a small catalogue, without descriptions."""

@@ -1,7 +1,5 @@
 """The ids of the variants into which an import splits an item, such as ``CAP~~m``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.base.short_ids import kept_prefix, shorten_uniquely

@@ -10,22 +10,17 @@ is one page, so each check covers all of it. The equation holds for an item's st
 both before and after an import is merged into it, so the check can ignore imports.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import blake2b
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.base.dbapi import Cursor
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import view
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.objects.tables import Tables
 
 LEDGER_STEP_ROWS: Final = 10_000
 """The most rows of each table that one step of the stock check reads."""

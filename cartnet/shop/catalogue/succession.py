@@ -14,14 +14,13 @@ reaches it is not noticed, so a group also keeps its removed variants if that ha
 all its items.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import among
+from cartnet.replication.objects.tables import Tables, among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.catalogue.split_ids import id_stem
@@ -33,11 +32,6 @@ from cartnet.shop.catalogue.tables import (
     ShrunkGroupRow,
 )
 from cartnet.shop.machines import old_rules
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 _VARIANTS_MAX: Final = 2_500
 """The most variants that are read for one product. Shopify allows 2,048."""

@@ -1,7 +1,5 @@
 """Tables for items, stock and imports."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 import msgspec

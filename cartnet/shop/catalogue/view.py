@@ -6,15 +6,14 @@ job's changes applied on top. So the tables of items and descriptions must only 
 through this module.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import CacheView
+from cartnet.replication.objects.tables import CacheView, Tables
 from cartnet.shop.catalogue import fields, price_history
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.renaming import renames
@@ -30,11 +29,6 @@ from cartnet.shop.catalogue.tables import (
     ItemRow,
     ReloadRow,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 RECENT_CHANGES_MAX: Final = 8_192
 """The most changed items that a replica remembers for its feeds. Older changes are read

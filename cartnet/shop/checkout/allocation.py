@@ -5,22 +5,25 @@ concurrent requests change nothing. Allocations are kept permanently. Rejections
 kept until the shard reports the order as finished.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, assert_never
+from collections.abc import Sequence
+from typing import Final, assert_never
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.fields import line_name
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import closing, text_checks
 from cartnet.shop.checkout.commands import (
+    AllocateBatch,
     Allocated,
     AllocatedLine,
+    AllocateStock,
     AlreadyFinished,
     Decision,
     OutOfStock,
@@ -47,16 +50,9 @@ from cartnet.shop.pricing import order_prices
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.delivery_digest import matches_digest
 from cartnet.shop.pricing.quote import NO_CHOICE
+from cartnet.shop.pricing.results import Choice
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.tax_table import lookup as tax_table
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.checkout.commands import AllocateBatch, AllocateStock
-    from cartnet.shop.pricing.results import Choice
 
 OTHER_ORDER: Final = CommandRejected(
     "conflict",

@@ -1,25 +1,20 @@
 """The inventory group's handlers for the steps of a checkout or a restock."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from itertools import zip_longest
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.checkout import allocation, calls
 from cartnet.shop.checkout.commands import AllocateBatch, AllocateStock, Restock
+from cartnet.shop.checkout.results import BatchDecided
 from cartnet.shop.pricing import vat_area
 from cartnet.shop.tax_table import lookup as tax_table
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.checkout.results import BatchDecided
 
 _OUTDATED: Final = allocation.TAX_TABLE_CHANGED, allocation.CODE_CHANGED
 

@@ -1,24 +1,18 @@
 """Combines a shard's waiting stock allocations into one request and one log entry."""
 
-from __future__ import annotations
-
 from collections import deque
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from collections.abc import Callable
+from typing import Any, Final, NamedTuple
 
 import msgspec
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.shop.checkout.calls import BATCH_LINES_MAX, BATCH_ORDERS_MAX
+from cartnet.shop.checkout.commands import AllocateStock
 from cartnet.shop.checkout.messages import call_arguments
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-
-    from cartnet.shop.checkout.commands import AllocateStock
 
 BATCH_WAIT_SECONDS_MAX: Final = 0.1
 """The longest that a stock allocation is queued while the last batch is unanswered."""

@@ -4,21 +4,17 @@ The limit on mails about unpaid orders needs this. The address itself is never s
 only a hash so short that tens of thousands of addresses share it.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.tables import OrderClientRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.tables import HoldRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 _KEPT_SECONDS: Final = 31 * 24 * 3600
 

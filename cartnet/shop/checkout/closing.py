@@ -4,9 +4,7 @@ The inventory's log decides whether a checkout comes before or after the closing
 customer gets stock once ``change_settings`` has returned.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
@@ -17,9 +15,7 @@ from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
-
-if TYPE_CHECKING:
-    from cartnet.shop.pricing.results import Choice
+from cartnet.shop.pricing.results import Choice
 
 TRIAL_SECONDS: Final = 3600
 """The time for which a trial link is valid."""

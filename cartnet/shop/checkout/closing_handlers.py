@@ -1,16 +1,10 @@
 """The inventory group's handler that checks a trial link."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.replication.objects.group import time_at
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.checkout import calls, closing
 from cartnet.shop.sessions.tokens import hash_token
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class ClosingHandlers:

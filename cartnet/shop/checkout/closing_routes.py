@@ -1,26 +1,22 @@
 """A balancer's routes for times at which the shop takes no orders."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.base.environment import Environment
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.api.new_secret import new_secret
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.checkout import calls
 from cartnet.shop.orders.calls import CANCEL_ORDER, GET_ORDER, CancelOrderArgs
+from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.tokens import hash_token
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.shop.api.request_context import RequestContext, Response
-    from cartnet.shop.orders.results import PlacedOrder
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 _ITEM_IS_WAITING: Final = CommandRejected(
     "conflict",

@@ -1,7 +1,5 @@
 """Log commands for checkouts and restocks, and the inventory group's decisions."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Annotated, Any, ClassVar, override
 

@@ -1,17 +1,24 @@
 """The coordinator, which drives a shard's checkout, restock and swap sagas."""
 
-from __future__ import annotations
-
 from collections import deque
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, assert_never
+from random import Random
+from typing import Any, Final, assert_never
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred, fail
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
+from cartnet.config.shop import Terms
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.group import group_id, time_at
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.errors import LeadershipLostError, timed_out
 from cartnet.shop.checkout.batches import AllocationBatcher
 from cartnet.shop.checkout.commands import (
@@ -30,20 +37,6 @@ from cartnet.shop.orders.tables import ShardCountersRow
 from cartnet.shop.swaps import rules as swaps
 from cartnet.shop.swaps.commands import SwapBegun, SwapDecision, SwapStock
 from cartnet.shop.swaps.saga import SwapSaga
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-    from random import Random
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.config.shop import Terms
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-
 
 SETTLEMENTS_AT_ONCE_MAX: Final = 256
 """The most checkouts that a shard's leader has in progress with the inventory group.

@@ -12,13 +12,12 @@ Call these functions before any other write of a log entry. They may search a ta
 which flushes. On PostgreSQL, an early flush would take locks in the wrong order.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.tables import (
     AllocationRow,
     ExchangeRestockRow,
@@ -32,10 +31,7 @@ from cartnet.shop.checkout.units import (
     to_rows,
     units_of,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.pricing.results import ReturnedUnits
+from cartnet.shop.pricing.results import ReturnedUnits
 
 WHOLE_ORDER: Final = 0
 """The ``cause`` of the row that is written when a whole order is restocked."""

@@ -1,22 +1,16 @@
 """Notices when a step of a purchase, or paying by card, keeps failing in a process."""
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Container
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from twisted.internet.defer import CancelledError
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError, StripeUnavailableError
-
-if TYPE_CHECKING:
-    from collections.abc import Container
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.api.request_context import Handler, RequestContext
+from cartnet.shop.api.request_context import Handler, RequestContext
 
 SAMPLE_SECONDS: Final = 15.0
 """Only one failure of a step counts in this time, so a burst of retries counts once."""

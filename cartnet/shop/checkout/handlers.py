@@ -4,49 +4,43 @@ The handler builds the command ``BeginCheckout``, which turns the cart into a pe
 order. It then waits while that order's saga allocates the stock in the inventory.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
+from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.proposer import CartProposer
 from cartnet.shop.carts.results import CHECKOUT_TAKES, Cart
 from cartnet.shop.checkout import clients
 from cartnet.shop.checkout.calls import CHECKOUT, CheckoutArgs
 from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.machine import known_result
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.recipient import check_required_fields, with_recipient
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.checkout.saga import Superseded
+from cartnet.shop.checkout.saga import SagaOutcome, Superseded
+from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.quote import NO_CHOICE
+from cartnet.shop.pricing.results import Choice
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from cartnet.shop.sessions.tokens import hash_token
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.shop_currency import ShopCurrency
 from cartnet.shop.visits.sources import encode_source, source_of
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.carts.proposer import CartProposer
-    from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.checkout.saga import SagaOutcome
-    from cartnet.shop.discounts.guess_limit import GuessLimit
-    from cartnet.shop.pricing.results import Choice
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
 
 ANY_ITEM: Final = "A"
 """An item id that is looked up only to check that the inventory group's leader

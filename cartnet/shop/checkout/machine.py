@@ -1,7 +1,5 @@
 """Applies checkout commands in the state machines of the shards and the inventory."""
 
-from __future__ import annotations
-
 from typing import Final, assert_never
 
 from cartnet.replication.objects import group

@@ -3,23 +3,19 @@
 Both storage engines (Raft replicas and PostgreSQL) use them.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
+from cartnet.config.shop import Terms
 from cartnet.shop.checkout.commands import (
     AllocateStock,
     Decision,
     FinishCheckout,
     Restock,
 )
-
-if TYPE_CHECKING:
-    from cartnet.config.shop import Terms
-    from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-    from cartnet.shop.swaps.commands import SwapStock
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.swaps.commands import SwapStock
 
 
 def allocate_command(

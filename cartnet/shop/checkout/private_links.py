@@ -1,12 +1,9 @@
 """Creates the secret in an order's private link."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64encode
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
+from cartnet.base.environment import Environment
 
 ACCESS_KEY_BYTES: Final = 18
 

@@ -1,18 +1,12 @@
 """Turns a checkout's address and contact fields into the order's recipient."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
 from cartnet.base.contact import Contact
 from cartnet.base.errors import ApiError
+from cartnet.shop.checkout.calls import CheckoutArgs
+from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders import contact_arguments, contacts
-
-if TYPE_CHECKING:
-    from cartnet.shop.checkout.calls import CheckoutArgs
-    from cartnet.shop.checkout.commands import BeginCheckout
 
 
 def with_recipient(

@@ -9,13 +9,13 @@
 See :mod:`cartnet.shop.checkout.stock_corrections`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Iterator
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.config.shop import Terms
 from cartnet.shop.checkout import messages
 from cartnet.shop.checkout.allocation import with_lookups
 from cartnet.shop.checkout.commands import (
@@ -28,6 +28,7 @@ from cartnet.shop.checkout.exchange_restocks import units_left
 from cartnet.shop.checkout.stock_corrections import (
     OF_ORDER,
     Withdrawal,
+    WorkingCopy,
     allocation_of,
     code_of,
     describe,
@@ -50,12 +51,6 @@ from cartnet.shop.orders.swap_history.reads import done_swaps, first_lines
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds.reconciliation import is_restocked_in_full
 from cartnet.shop.swaps.reconciliation import record_swap
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.config.shop import Terms
-    from cartnet.shop.checkout.stock_corrections import WorkingCopy
 
 _UNUSED_REFUND_ID: Final = 0
 """An id that no refund has, because log indexes start at 1."""

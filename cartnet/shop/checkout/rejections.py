@@ -1,7 +1,5 @@
 """The rejections that a failed checkout returns to the customer."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.commands import CommandRejected

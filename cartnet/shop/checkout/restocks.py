@@ -5,26 +5,22 @@ cancellation have restocked all of an order's units, the order no longer counts 
 of its discount code. After an exchange, the shard says when that is so.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.checkout.exchange_restocks import WHOLE_ORDER, record_restock
 from cartnet.shop.checkout.tables import AllocationRow, PartialRestockRow, RestockRow
 from cartnet.shop.checkout.units import to_rows, units_of
 from cartnet.shop.discounts import once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.machines.results import NoResult
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import Restock
 
 NOT_ALLOCATED: Final = CommandRejected(
     "conflict",

@@ -2,8 +2,6 @@
 result of a batch of allocations.
 """
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.checkout.commands import Decision, RequestedLine

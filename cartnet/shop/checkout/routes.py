@@ -1,23 +1,18 @@
 """A balancer's route for ``checkout``."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.checkout import calls, clients
+from cartnet.shop.discounts.guess_limit import GuessLimit
+from cartnet.shop.pricing.cart_pricer import CartPricer
 from cartnet.shop.pricing.cart_prices import ShardCart
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
-
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.discounts.guess_limit import GuessLimit
-    from cartnet.shop.pricing.cart_pricer import CartPricer
-    from cartnet.shop.routing.routes import Routes
+from cartnet.shop.routing.routes import Routes
 
 
 class CheckoutRoutes:

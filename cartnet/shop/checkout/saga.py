@@ -5,12 +5,12 @@ Each saga has two steps, and any coordinator may repeat either step at any time:
 inventory returns the same decision again, and finishing an order again changes nothing.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, assert_never
+from typing import assert_never
 
+from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.checkout.commands import (
     Allocated,
     AllocateStock,
@@ -32,10 +32,6 @@ from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.orders.commands import ExpireOrder
 from cartnet.shop.orders.results import Order
 from cartnet.shop.pricing.declines import Declined
-
-if TYPE_CHECKING:
-    from cartnet.config.shop import Terms
-    from cartnet.replication.objects.machine import CommandResult
 
 
 @dataclass(frozen=True)

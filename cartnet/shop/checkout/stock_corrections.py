@@ -10,31 +10,26 @@ stock returns a :class:`Withdrawal`, which is carried out after all restocks, so
 the restocked units are available to it.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from typing import Final, NamedTuple, Protocol
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.checkout.units import units_of
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
-
-if TYPE_CHECKING:
-    from collections import Counter
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import RequestedLine
-    from cartnet.shop.orders.tables import OrderRow
-    from cartnet.shop.refunds.results import RefundedLine
+from cartnet.shop.refunds.results import RefundedLine
 
 OF_ORDER: Final = "group_id = ? AND order_index = ?"
 

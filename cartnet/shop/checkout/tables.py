@@ -1,7 +1,5 @@
 """Tables of the stock that orders take and return, and a shard's client hashes."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

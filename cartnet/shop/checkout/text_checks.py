@@ -6,26 +6,19 @@ item's ``choices``, and logs the outcome together with a digest of that list. If
 list has changed by the time the entry is applied, the shard has to ask again.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping, Sequence
+from typing import Final
 
 import msgspec
 
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.carts.texts import TextLimits, find_problem, hash_texts
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.carts.texts import TextLimits, Texts, find_problem, hash_texts
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.details import CHOICES_MAX
-from cartnet.shop.checkout.commands import ChoiceCheck
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.commands import AllocateStock, ChoiceCheck, RequestedLine
 from cartnet.shop.pricing.declines import Declined
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.carts.texts import Texts
-    from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 
 CHOICES_CHANGED: Final = CommandRejected(
     "unavailable", "The choices of an item have just changed. Try again."

@@ -1,18 +1,12 @@
 """Counts the units of each item that an allocation holds."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Mapping
+from typing import Final
 
 import msgspec
 
-from cartnet.shop.checkout.tables import UnitsRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.shop.checkout.tables import AllocationRow
+from cartnet.shop.checkout.tables import AllocationRow, UnitsRow
 
 _decode: Final = msgspec.json.Decoder(dict[str, int]).decode
 

@@ -1,17 +1,13 @@
 """The limit on the units of an item that one customer may order without paying."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.carts.tables import CartRow
 
 _WITHOUT_PAYMENT: Final = (
     "username = ? AND (status IS NULL OR status = 'unpaid')"

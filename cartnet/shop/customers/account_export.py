@@ -1,8 +1,6 @@
 """Collects a page of an account's data for ``export_account``."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, override
+from typing import override
 
 from msgspec.structs import asdict
 
@@ -10,23 +8,20 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.api.identity import GET_ACCOUNT, AccountArgs
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
-from cartnet.shop.customers.calls import READ_ACCOUNT_CART
+from cartnet.shop.carts.results import CartLine
+from cartnet.shop.customers.calls import READ_ACCOUNT_CART, ExportAccountArgs
 from cartnet.shop.customers.guest_export import Export
 from cartnet.shop.customers.results import AccountData, CustomerData
 from cartnet.shop.orders.calls import GET_ORDER, FindOrders, GetOrderArgs
 from cartnet.shop.orders.contacts import fold_email
+from cartnet.shop.orders.results import Order
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import is_guest
+from cartnet.shop.unsubscribes.results import Unsubscribe
 from cartnet.shop.unsubscribes.sweep import read_order_unsubscribe
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.carts.results import CartLine
-    from cartnet.shop.customers.calls import ExportAccountArgs
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.unsubscribes.results import Unsubscribe
-    from cartnet.shop.withdrawals.results import Withdrawal
+from cartnet.shop.withdrawals.results import Withdrawal
 
 
 class AccountExport(Export):

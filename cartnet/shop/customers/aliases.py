@@ -4,19 +4,13 @@ Such orders belong to the account's alias, which looks like a guest's name. They
 as a guest's if the account is gone, or if a restore has made it forget their shard.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
 from cartnet.shop.api.identity import GET_ACCOUNT
 from cartnet.shop.api.sender import send
+from cartnet.shop.routing.forwarder import Forwarder
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.routing.forwarder import Forwarder
 
 
 async def is_in_use(

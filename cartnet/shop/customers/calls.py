@@ -1,7 +1,5 @@
 """API calls for a customer's data, and for the usernames that a lost shard gives up."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Log commands that change a customer's order, or give up a lost shard's usernames."""
 
-from __future__ import annotations
-
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock

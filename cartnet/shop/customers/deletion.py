@@ -4,14 +4,14 @@ Orders are kept for the shop's accounting, but a deleted account's orders are
 anonymised. They keep only the country and state that decided their tax.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Literal
+from collections.abc import Sequence
+from typing import Final, Literal
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.results import AccountDeleted
 from cartnet.shop.accounts.tables import AccountRow
@@ -31,11 +31,6 @@ from cartnet.shop.orders.tables import (
 from cartnet.shop.refunds.disputes import EVENT_KINDS
 from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 ORDERS_ANONYMISED_AT_ONCE_MAX: Final = 256
 """The most orders that one log entry anonymises after an account is deleted."""

@@ -4,15 +4,15 @@ Each order has a command of its own, because it needs its own event and private 
 The account changes after them, so a retry still finds the orders with the old address.
 """
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.customers.deletion import open_orders
@@ -20,12 +20,7 @@ from cartnet.shop.customers.email_rules import list_correctors
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.owners import BY_LINK
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow
 
 
 async def correct_open_orders(

@@ -1,23 +1,19 @@
 """Applies the command that gives one order its account's new email address."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.orders import events
 from cartnet.shop.orders.contacts import digest
 from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, PENDING, check_not_busy
 from cartnet.shop.orders.rules import by_id
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.customers.commands import ChangeOrderEmail
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow
 
 EMAIL_CHANGES_MAILED_MAX: Final = 3
 """The most mails about one order that its customer causes by changing the account's

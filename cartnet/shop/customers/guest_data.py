@@ -5,25 +5,21 @@ can also order with several e-mail addresses. Orders are therefore erased one by
 and not by account.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.base.contact import Contact
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import deletion, released_names
+from cartnet.shop.customers.commands import EraseGuestOrder
 from cartnet.shop.customers.results import ErasedOrders
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, exchanges
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import is_guest
-
-if TYPE_CHECKING:
-    from cartnet.base.contact import Contact
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.customers.commands import EraseGuestOrder
 
 HAS_ACCOUNT: Final = CommandRejected(
     "conflict", "This order belongs to an account. Delete that to erase it."

@@ -6,12 +6,10 @@ withdrawals. The cursor is therefore one of ``find_orders``, or one of
 their own, which have a third kind of cursor.
 """
 
-from __future__ import annotations
-
 import re
 from abc import ABC, abstractmethod
 from itertools import compress
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -20,6 +18,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.call import Call
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.books.calls import GET_DOCUMENT, GetDocumentArgs
 from cartnet.shop.customers import aliases
@@ -30,9 +30,11 @@ from cartnet.shop.documents.results import Document
 from cartnet.shop.orders.calls import FIND_ORDERS, GET_ORDER, FindOrders, GetOrderArgs
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search.criteria import OrderPosition
+from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.orders.views import for_download
 from cartnet.shop.product_reviews.calls import LIST_ORDER_REVIEWS
-from cartnet.shop.product_reviews.results import OrderReviews
+from cartnet.shop.product_reviews.results import OrderReviews, OwnProductReview
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.unsubscribes.sweep import read_order_unsubscribe, read_unsubscribe
 from cartnet.shop.withdrawals.calls import (
     HASH_DIGITS,
@@ -40,15 +42,7 @@ from cartnet.shop.withdrawals.calls import (
     WITHDRAWALS_PER_PAGE_MAX,
     ListWithdrawalsArgs,
 )
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.call import Call
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.product_reviews.results import OwnProductReview
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.withdrawals.results import Withdrawal
-
+from cartnet.shop.withdrawals.results import Withdrawal
 
 _WITHDRAWALS_CURSOR: Final = re.compile(rf"[0-9]{{1,15}}-[0-9a-f]{{{HASH_DIGITS}}}")
 

@@ -1,11 +1,11 @@
 """A shard's handlers for erasing a guest's data."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.customers import calls, guest_data
 from cartnet.shop.customers.commands import EraseGuestOrder
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX
@@ -15,13 +15,8 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.owners import has_account
 from cartnet.shop.orders.rules import by_id
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.tables import OrderRow
 
 
 class GuestHandlers:

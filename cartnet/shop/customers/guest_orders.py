@@ -4,17 +4,13 @@ The account is created on the guest's shard, so one log entry both creates the a
 and moves the orders.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.owners import transfer
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.rules import session_user
 from cartnet.shop.sessions.users import is_guest
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 ORDERS_MAX: Final = 256
 """The most guest orders that move to a new account.

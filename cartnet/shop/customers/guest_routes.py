@@ -1,12 +1,11 @@
 """A balancer's routes for a customer's data, which can be on any shard."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers import aliases, calls
 from cartnet.shop.customers.account_export import AccountExport
@@ -15,16 +14,11 @@ from cartnet.shop.customers.guest_data import HAS_ACCOUNT
 from cartnet.shop.customers.guest_export import GuestExport, OrderExport
 from cartnet.shop.customers.results import AccountData, ErasedOrders, GuestData
 from cartnet.shop.orders.calls import GET_ORDER, GetOrderArgs
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import FORBIDDEN
 from cartnet.shop.unsubscribes.results import FoundUnsubscribe
 from cartnet.shop.unsubscribes.sweep import erase_unsubscribe, read_order_unsubscribe
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.routes import Routes
 
 
 class GuestRoutes:

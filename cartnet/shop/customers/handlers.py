@@ -3,22 +3,18 @@
 While a shard is declared lost, its usernames can be registered again on other shards.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.results import AccountDeleted, AccountList, UsernameList
 from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.identity import IdentityArgs
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.customers import calls, released_names
 from cartnet.shop.customers.commands import ReleaseName
 from cartnet.shop.customers.tables import ReleasedNameRow
 from cartnet.shop.sessions.users import AccountIdentity
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.identity import IdentityArgs
-    from cartnet.shop.api.request_context import RequestContext
 
 NAMES_PER_PAGE_MAX: Final = 200
 """The most usernames in one response. An empty page ends a list."""

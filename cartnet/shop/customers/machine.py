@@ -1,7 +1,5 @@
 """A shard's commands that concern an account together with its orders."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.machine import CommandResult

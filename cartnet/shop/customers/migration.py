@@ -9,8 +9,6 @@ is settled before its copies. It cannot be undone, so it skips any doubtful orde
 can still find such an order by its email address, and erase it.
 """
 
-from __future__ import annotations
-
 from typing import Final, Literal
 
 import msgspec

@@ -1,22 +1,18 @@
 """The background job that has each shard migrate its older orders, and its call."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Literal, override
+from typing import Final, Literal, override
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.customers import migration
 from cartnet.shop.jobs.base import ShardJob
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 State = Literal["waiting", "running", "finished"]
 

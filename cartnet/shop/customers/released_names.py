@@ -6,28 +6,24 @@ business records and may still have to be shipped, so they are transferred to gu
 accounts. Staff can still find these orders, and their private links still work.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.erasure import erase_user
 from cartnet.shop.accounts.results import AccountDeleted
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.customers import guest_orders
+from cartnet.shop.customers.commands import ReleaseName
 from cartnet.shop.customers.tables import EpochRow, ReleasedNameRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.owners import transfer
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.customers.commands import ReleaseName
 
 OUTDATED_ASSIGNMENT: Final = CommandRejected(
     "unavailable", "The username may have moved to another shard. Please try again."

@@ -1,7 +1,5 @@
 """Results and API responses for a customer's data."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.carts.results import CartLine

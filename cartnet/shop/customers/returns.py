@@ -10,21 +10,16 @@ page by page, and each is looked up in the directory. Every step is idempotent, 
 leader simply starts again.
 """
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import directory
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers.calls import LIST_ACCOUNTS, RAISE_EPOCH, RELEASE_NAME
 from cartnet.shop.sessions.users import AccountIdentity
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
 
 
 async def release_taken_names(

@@ -1,7 +1,5 @@
 """Tables about the usernames that a shard has given up."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

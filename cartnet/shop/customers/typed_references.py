@@ -4,20 +4,14 @@ The ids that Stripe and outside providers give to payments stay, because refunds
 them.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.order_index.machine import remove_lookup
 from cartnet.shop.orders import erased_references
 from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 
 def erase(tables: Tables, order: OrderRow) -> None:

@@ -1,7 +1,5 @@
 """API calls and their arguments for discount codes."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Annotated, Final

@@ -1,7 +1,5 @@
 """Log commands for discount codes."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

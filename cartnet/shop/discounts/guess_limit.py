@@ -1,22 +1,17 @@
 """Limits the rate at which customers can try discount codes that do not exist."""
 
-from __future__ import annotations
-
 from collections import Counter, OrderedDict
+from collections.abc import Awaitable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
+
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import client_network, is_loopback
+from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.discounts.calls import normalise_code
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.api.request_context import Handler, RequestContext
 
 CODE_GUESSES_PER_MINUTE_MAX: Final = 10
 """The most unknown discount codes that one session or client address may try in a

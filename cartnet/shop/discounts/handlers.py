@@ -1,25 +1,20 @@
 """The inventory group's handlers for discount codes."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, cast
+from collections.abc import Callable
+from typing import cast
 
 from msgspec.structs import replace
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.discounts import calls, once
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.calls import normalise_code
 from cartnet.shop.discounts.commands import ForgetCodeUses, RemoveDiscount
 from cartnet.shop.discounts.results import Discount
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class DiscountHandlers:

@@ -5,18 +5,14 @@ digest, with a random salt that is stored with the code. The digest is the key o
 table, so that of two concurrent uses on PostgreSQL, one is retried and finds the other.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.discounts.commands import CodeUse
 from cartnet.shop.discounts.tables import CodeUseRow, DiscountRow
 from cartnet.shop.machines import old_rules
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 _FORGOTTEN_AT_ONCE_MAX: Final = 1_000
 

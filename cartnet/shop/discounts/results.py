@@ -1,7 +1,5 @@
 """Results and API responses for discount codes."""
 
-from __future__ import annotations
-
 import msgspec
 from msgspec import UNSET, UnsetType
 

@@ -4,16 +4,17 @@ A use is counted by the log entry that allocates the order's stock, so a code is
 used more often than allowed.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 import msgspec
 from msgspec import UNSET
 from msgspec.structs import asdict, replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.discounts import once
+from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.discounts.results import Discount, Discounts, ListedDiscount
 from cartnet.shop.discounts.selection import (
     EVERYTHING,
@@ -24,11 +25,6 @@ from cartnet.shop.discounts.selection import (
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.machines.content_versions import OUTDATED, compute_version
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 
 DISCOUNTS_MAX: Final = 2_000
 """The most discount codes. Creating another fails with ``too_large``."""

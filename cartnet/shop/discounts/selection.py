@@ -1,9 +1,8 @@
 """The items that a discount code or a sale applies to."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from functools import cached_property
-from typing import TYPE_CHECKING, Annotated, Final, Protocol
+from typing import Annotated, Final, Protocol
 
 import msgspec
 from msgspec import Meta
@@ -12,9 +11,6 @@ from cartnet.base.categories import category_path
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
 
 SELECTION_ENTRIES_MAX: Final = 200
 """The most categories, groups and items, in all, that one code or sale can name."""

@@ -1,7 +1,5 @@
 """The tables of discount codes, and of their uses by customers."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

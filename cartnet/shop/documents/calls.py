@@ -1,7 +1,5 @@
 """The internal call that reads an invoice or a credit note from its shard."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 from msgspec import Meta

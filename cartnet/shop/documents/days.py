@@ -1,7 +1,5 @@
 """Calendar days. The API shows ``2026-12-31``, and tables store 20261231."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from functools import lru_cache
 from zoneinfo import ZoneInfo

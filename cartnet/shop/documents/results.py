@@ -1,7 +1,5 @@
 """Invoices and credit notes. Amounts are in minor units, and times in Unix seconds."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 import msgspec

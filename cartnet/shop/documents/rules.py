@@ -3,20 +3,16 @@
 It also decides whether the shop stores such documents for new orders.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.documents.results import Buyer, Document, DocumentSummary
 from cartnet.shop.documents.tables import BooksRow, DocumentRow
 from cartnet.shop.machines import old_rules
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 BY_ORDER: Final = "order_index = ? ORDER BY log_index, part"
 """The SQL condition that selects all documents of one order, oldest first."""

@@ -1,7 +1,5 @@
 """A shard's table of invoices and credit notes, and the inventory's numbering state."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

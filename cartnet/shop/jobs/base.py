@@ -1,28 +1,22 @@
 """The base classes of the features' background jobs."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
+from collections.abc import Coroutine
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, ClassVar, Final, override
+from typing import Any, ClassVar, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause, with_timeout
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.api.sender import send
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.shards.probe import is_response
-
-if TYPE_CHECKING:
-    from collections.abc import Coroutine
-
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.commands import Command
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.jobs.context import JobContext
 
 POLL_SECONDS: Final = 1.0
 """The interval at which a job asks each shard for work."""

@@ -1,25 +1,21 @@
 """The objects from which the features build their background jobs."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.shop.pictures.store import PictureStore
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.shards.clients import ShardClients
-    from cartnet.shop.shards.follower import ShardMap
+from cartnet.base.environment import Environment
+from cartnet.config.configuration import Configuration
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.store import Store
+from cartnet.shop.pictures.store import PictureStore
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.shards.clients import ShardClients
+from cartnet.shop.shards.follower import ShardMap
 
 
 @dataclass(frozen=True)

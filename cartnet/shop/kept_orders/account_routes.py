@@ -6,29 +6,22 @@ erases the orders there, and sends the call again. The account itself thus goes 
 that an interrupted call can be repeated.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
-from cartnet.shop.accounts.calls import DELETE_ACCOUNT
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.accounts.calls import DELETE_ACCOUNT, DeleteAccountArgs
 from cartnet.shop.accounts.other_shards import UNHANDLED
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
 from cartnet.shop.kept_orders import calls
 from cartnet.shop.orders.other_shards import reach
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.calls import DeleteAccountArgs
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
 
 
 class _Unhandled(msgspec.Struct):

@@ -1,7 +1,5 @@
 """The call that gives an order to an account, and the calls to an account's shards."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

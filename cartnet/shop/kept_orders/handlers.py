@@ -1,11 +1,12 @@
 """A shard's handlers for the orders that accounts keep."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.customers.deletion import find_obstacles
 from cartnet.shop.customers.results import OpenOrders
 from cartnet.shop.kept_orders import calls, rules
@@ -16,11 +17,6 @@ from cartnet.shop.orders.results import Orders, PlacedOrder, as_placed
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.orders.views import for_customer, for_download
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 _OLDER_ORDERS: Final = (
     "username = ? AND (COALESCE(placed_at, 0), log_index) < (?, ?)"

@@ -5,21 +5,15 @@ order's shard afterwards. The account would then not list that order, and its de
 would leave the order's personal data behind.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import other_shards
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.orders.tables import OrderRow
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.replication.objects.tables import Tables
 
 
 def link_accounts(shards: Mapping[str, Tables]) -> None:

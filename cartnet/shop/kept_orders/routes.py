@@ -1,13 +1,12 @@
 """A balancer's routes that give an order to an account, and read it on any shard."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.identity import OwnAccount
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.kept_orders import calls
 from cartnet.shop.kept_orders.rules import FENCED_REASON, HAS_ACCOUNT, NO_ACCOUNT
@@ -18,16 +17,11 @@ from cartnet.shop.orders.other_shards import (
     reach,
     read_own_account,
 )
+from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.orders.search.criteria import OrderPosition
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import is_guest
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.identity import OwnAccount
-    from cartnet.shop.api.request_context import RequestContext, Response
-    from cartnet.shop.orders.results import PlacedOrder
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.routes import Routes
 
 
 class _Gaps(msgspec.Struct):

@@ -1,7 +1,5 @@
 """The commands that give a guest's order to an account, and their rules in a shard."""
 
-from __future__ import annotations
-
 import hmac
 from collections import deque
 from typing import Final

@@ -1,7 +1,5 @@
 """The identity of a caller who has staff rights."""
 
-from __future__ import annotations
-
 from typing import Final, Literal, NamedTuple, get_args
 
 OPERATOR: Final = "operator"

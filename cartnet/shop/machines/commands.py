@@ -10,8 +10,6 @@ the SHA-256 of a session token, in hex. ``key`` is the caller's idempotency key,
 null.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any, ClassVar, override
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """The tables and commands that every kind of group has."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects import group

@@ -1,7 +1,5 @@
 """The versions by which an edit detects that somebody else has saved a change."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Final
 

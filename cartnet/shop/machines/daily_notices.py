@@ -4,8 +4,6 @@ Each kind of notice has its own mail, which
 :mod:`cartnet.shop.notifications.daily_job` sends. The tables exist since version 14.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

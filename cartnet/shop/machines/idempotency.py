@@ -9,10 +9,9 @@ Passwords are never stored with a key, because ``create_account`` and ``login`` 
 use the table of keys.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Collection
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zlib import crc32
 
 import msgspec
@@ -20,15 +19,11 @@ import msgspec
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import CALLER_KINDS, OPERATOR, CallerId
+from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.tables import IdempotencyKeyRow
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Collection
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import KeyedCommand
 
 KEYS_EXPIRED_AT_ONCE_MAX: Final = 4_096
 """The most expired idempotency keys that one log entry deletes. Deletion runs at most

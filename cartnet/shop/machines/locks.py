@@ -6,8 +6,6 @@ may change in its class attribute ``locks``, and :mod:`cartnet.postgres.locks` l
 them before the command is applied.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum, auto
 
 

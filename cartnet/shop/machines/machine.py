@@ -1,7 +1,5 @@
 """A state machine that is put together from the features' parts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Union, get_args, get_type_hints

@@ -10,8 +10,6 @@ Only rules and their helpers may ask a gate. Other code never sees a format vers
 below :data:`cartnet.base.versions.OLDEST_SERVED`.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.base import versions

@@ -4,9 +4,8 @@ A rule queues a notice in the command that makes the change, so that no change c
 stored without its notice. :mod:`cartnet.shop.notifications.notice_job` mails them.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, ClassVar
+from collections.abc import Mapping
+from typing import ClassVar
 
 import msgspec
 
@@ -16,9 +15,6 @@ from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.locks import Lock
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 
 @stored(

@@ -1,7 +1,5 @@
 """The table that records the latest restore, in the inventory and in every shard."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

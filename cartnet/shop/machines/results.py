@@ -5,8 +5,6 @@ unchanged, so their field names are part of the API. Amounts are integers in min
 (cents), and times are Unix seconds.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

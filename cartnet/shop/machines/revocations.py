@@ -4,8 +4,6 @@ A missing row proves nothing, because the data that lacks it may be older than t
 backup, or a clone's. So ``cartnet restore`` carries over only what is recorded here.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Literal
 

@@ -8,15 +8,11 @@ new release would diverge.
 To improve the wording for callers, add an entry to ``_REWORDINGS`` instead.
 """
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+from cartnet.base.errors import Code
 from cartnet.replication.objects.commands import CommandRejected
-
-if TYPE_CHECKING:
-    from cartnet.base.errors import Code
 
 _REWORDINGS: Final = {
     r"The cart has changed since it was looked at; nothing was ordered\.": (

@@ -1,7 +1,5 @@
 """The table of idempotency keys."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

@@ -1,7 +1,5 @@
 """The inventory group's record of the problems that the owner is told about."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.notifications.commands import (

@@ -3,21 +3,17 @@
 Only the inventory's tables are read, so elections and restarts reset nothing.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.limits import ENTRIES_LOST_MAX
 from cartnet.config.notifications import CUSTOMERS, OWNER
 from cartnet.replication.objects.group import to_wall_time
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.rules import QUEUED
 from cartnet.shop.notifications.subscriber_rules import all_subscribers
 from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders.feed_offsets import last_offset
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 MAIL_BACKLOG_SECONDS: Final = 300
 """Staff are warned once a mail has been waiting for this long."""

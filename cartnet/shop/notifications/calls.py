@@ -1,7 +1,5 @@
 """API calls and their arguments for order feed subscribers and for mail."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.base.limits import RESENDS_MAX

@@ -1,7 +1,5 @@
 """Log commands for order feed subscribers, undelivered mail and alerts."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from cartnet.base import versions

@@ -1,26 +1,23 @@
 """A balancer's route and a shard's handler for ``resend_confirmation``."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from msgspec import Raw
 
 from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
-from cartnet.shop.notifications.calls import LIST_RECEIVERS, RESEND_CONFIRMATION
+from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.shop.notifications.calls import (
+    LIST_RECEIVERS,
+    RESEND_CONFIRMATION,
+    ResendConfirmationArgs,
+)
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
+from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.views import for_staff
-
-if TYPE_CHECKING:
-    from msgspec import Raw
-
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.notifications.calls import ResendConfirmationArgs
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.routes import Routes
+from cartnet.shop.routing.routes import Routes
 
 
 class ConfirmationRoutes:

@@ -3,8 +3,6 @@
 The command only records an order event. The mail is sent like that of any other event.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

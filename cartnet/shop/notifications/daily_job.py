@@ -1,18 +1,18 @@
 """The background job that sends the owner a mail at most once a day."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, NamedTuple, override
+from typing import Final, NamedTuple, override
 
 from twisted.internet.defer import CancelledError
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.jobs.base import QueueJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.machines import daily_notices
 from cartnet.shop.machines.daily_notices import (
     ClaimDailyMail,
@@ -20,14 +20,10 @@ from cartnet.shop.machines.daily_notices import (
     DailyNoticeRow,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
+from cartnet.shop.notifications.owner import Owner
 from cartnet.shop.notifications.sending.mail_retries import after_failure
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.notifications.owner import Owner
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 type Compose = Callable[
     ["Tables", "SettingsCache", str, Sequence[DailyNoticeRow], int],

@@ -1,14 +1,14 @@
 """Sends the order feed to one subscriber: each event at least once, in order."""
 
-from __future__ import annotations
-
 from collections import deque
+from collections.abc import Coroutine
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Any, Final, Protocol
 
 from msgspec.structs import astuple, replace
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import describe_error
@@ -19,21 +19,14 @@ from cartnet.base.limits import (
 )
 from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.commands import UpdateSubscriber
 from cartnet.shop.notifications.errors import DeliveryHeld, SubscriberGone, Undelivered
 from cartnet.shop.notifications.sending.mail import MailSubscriber
 from cartnet.shop.notifications.sending.mail_queue import MailQueue, event_time
 from cartnet.shop.notifications.tables import SubscriberRow
-
-if TYPE_CHECKING:
-    from collections.abc import Coroutine
-    from typing import Any
-
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.orders.feed import FeedEvent, OrderFeed
+from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
 DELIVERY_SECONDS_MAX: Final = 15.0
 """The timeout for one attempt to deliver an event."""

@@ -1,36 +1,30 @@
 """The background job that mails invoices and credit notes to customers."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 import msgspec
 from twisted.internet.defer import CancelledError
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
+from cartnet.replication.objects.commands import Command
 from cartnet.shop.api.sender import send
 from cartnet.shop.documents.calls import READ_DOCUMENT
 from cartnet.shop.documents.pdf.extra import can_make_pdfs
-from cartnet.shop.documents.pdf.renderer import PdfFailed
+from cartnet.shop.documents.pdf.renderer import PdfFailed, PdfRenderer
 from cartnet.shop.documents.results import Document
 from cartnet.shop.jobs.base import QUEUE_POLL_SECONDS, QueueJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.calls import READ_RECIPIENT
 from cartnet.shop.notifications.commands import DeferDocumentMail, RemoveDocumentMail
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.sending.mail_retries import after_failure
+from cartnet.shop.notifications.tables import DocumentMailRow
 from cartnet.shop.orders.shard_ids import ShardIds
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.replication.objects.commands import Command
-    from cartnet.shop.documents.pdf.renderer import PdfRenderer
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.notifications.tables import DocumentMailRow
 
 DOCUMENT_MAILS_AT_ONCE_MAX: Final = 4
 """The most invoices and credit notes that are being mailed at once. At most this many

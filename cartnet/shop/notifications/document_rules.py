@@ -3,29 +3,20 @@
 The log entry that numbers a document also queues its mail, so a failover loses none.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout import clients
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.notifications.commands import DeferDocumentMail, RemoveDocumentMail
 from cartnet.shop.notifications.results import Recipient
 from cartnet.shop.notifications.tables import DocumentMailRow
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.steps.tables import FOLLOWING, awaits_email
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.notifications.commands import (
-        DeferDocumentMail,
-        RemoveDocumentMail,
-    )
 
 
 def defer(tables: Tables, command: DeferDocumentMail) -> NoResult:

@@ -1,7 +1,5 @@
 """The ways in which a delivery can fail."""
 
-from __future__ import annotations
-
 
 class Undelivered(Exception):
     """The subscriber accepts nothing at the moment, so all its events wait.

@@ -1,16 +1,17 @@
 """The inventory group's handlers for order feed subscribers and undelivered mail."""
 
-from __future__ import annotations
-
 from functools import partial
 from heapq import merge
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec import UNSET
 
 from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.replication.objects.group import to_wall_time
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.notifications import backlog, calls, document_rules
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
@@ -25,18 +26,13 @@ from cartnet.shop.notifications.results import (
     UndeliveredMail,
     UndeliveredMails,
 )
+from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.notifications.subscriber_rules import all_subscribers
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.notifications.sending.mail_check import MailChecker
-    from cartnet.shop.notifications.tables import (
-        DocumentMailRow,
-        SubscriberRow,
-        UndeliveredMailRow,
-    )
+from cartnet.shop.notifications.tables import (
+    DocumentMailRow,
+    SubscriberRow,
+    UndeliveredMailRow,
+)
 
 MAILS_LISTED_MAX: Final = 100
 

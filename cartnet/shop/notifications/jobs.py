@@ -4,26 +4,20 @@ The HTTP and SMTP clients are slow to import, so each function imports them only
 configuration needs them.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TYPE_CHECKING
 
+from cartnet.shop.api.leader_tasks import LeaderTask
 from cartnet.shop.documents.pdf.renderer import PdfRenderer
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.machines.daily_notices import LOW_STOCK
 from cartnet.shop.notifications.daily_job import DailyMailJob
 from cartnet.shop.notifications.document_job import DocumentMailJob
 from cartnet.shop.notifications.mails.low_stock_mail import low_stock_mail
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.notifications.notice_job import NoticeJob
 from cartnet.shop.notifications.owner import find_owner
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
 
 type SendMail = Callable[[MailMessage, str], Awaitable[None]]
 

@@ -1,7 +1,5 @@
 """The parts of the state machines for order event subscribers and mails."""
 
-from __future__ import annotations
-
 from typing import Final, assert_never
 
 from cartnet.replication.objects import group

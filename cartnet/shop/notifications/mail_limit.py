@@ -9,21 +9,17 @@ An *unpaid notice* tells the owner of a new order that awaits a bank transfer. A
 notices share one count, as if they had a mailbox of their own.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.config.notifications import CUSTOMERS, OWNER
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications.commands import CountMail
 from cartnet.shop.notifications.tables import RecentMailRow, SubscriberRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import Order
 
 UNPAID_MAILS_PER_HOUR_MAX: Final = 10
 """The most mails that one mailbox gets in an hour about orders that were never paid or

@@ -1,11 +1,10 @@
 """The background job that mails the queued notices to the shop's owner."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 import msgspec
 from msgspec.structs import replace
@@ -13,9 +12,14 @@ from twisted.internet.defer import CancelledError
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts.login_changes import LoginChangeRow
 from cartnet.shop.accounts.staff_rules import rights_of
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send
 from cartnet.shop.jobs.base import QUEUE_POLL_SECONDS, QueueJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow, RemoveOwnerNotices
 from cartnet.shop.notifications.calls import (
@@ -25,20 +29,10 @@ from cartnet.shop.notifications.calls import (
     REMOVE_SHARD_NOTICES,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.owner import Owner
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.orders.calls import GET_ORDER
 from cartnet.shop.orders.shard_ids import ShardIds
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.login_changes import LoginChangeRow
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.owner import Owner
-
 
 _BATCH_SIZE: Final = 25
 _DISCARD_SECONDS: Final = 3600.0

@@ -1,15 +1,11 @@
 """The recipient of the notices and daily mails for the shop's owner."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
+from cartnet.shop.jobs.context import JobContext
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
 
 
 class Owner(NamedTuple):

@@ -1,26 +1,22 @@
 """Requests the shop's own URL, and that of a heartbeat monitor such as Healthchecks."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 import treq
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as TimedOut
 from twisted.internet.error import ConnectingCancelledError
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.protocol import Protocol, connectionDone
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 from twisted.web.client import Agent, HTTPConnectionPool
 
 import cartnet
 from cartnet.base.escapes import describe_error
 from cartnet.base.http_failures import unwrap_error
 from cartnet.shop.notifications.webhook import split_credentials
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
 
 PING_SECONDS_MAX: Final = 10.0
 """The timeout for one request of ``[alerts] ping`` or ``[shop] url``."""

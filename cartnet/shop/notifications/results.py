@@ -1,7 +1,5 @@
 """API responses about order feed subscribers and undelivered mail."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

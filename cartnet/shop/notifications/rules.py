@@ -1,8 +1,6 @@
 """The inventory group's record of mails that were deferred or have failed."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -11,17 +9,15 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.notifications.commands import DiscardMail
+from cartnet.shop.notifications.commands import (
+    DiscardMail,
+    RecordMailFailure,
+    RemoveMailFailure,
+    RetryMail,
+)
 from cartnet.shop.notifications.mail_limit import BUSY_CLIENT, HELD_BACK_REASONS
 from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders.results import DELAYED
-
-if TYPE_CHECKING:
-    from cartnet.shop.notifications.commands import (
-        RecordMailFailure,
-        RemoveMailFailure,
-        RetryMail,
-    )
 
 DISCARDED_AT_ONCE_MAX: Final = 500
 """The most held-back mails that one log entry discards."""

@@ -1,19 +1,13 @@
 """Keeps the stored list of subscribers in step with the configuration."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.notifications.commands import (
     PruneSubscribers,
     UpdateSubscriber,
 )
 from cartnet.shop.notifications.subscriber_rules import configured_subscribers
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
 
 
 class SubscriberList:

@@ -1,17 +1,13 @@
 """State machine rules for the progress of the order feed's subscribers."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.feed_offsets import last_offset
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
 
 STORED_PREFIX: Final = "webhook:#"
 """The start of a stored webhook's name as a subscriber. No configured name has it."""

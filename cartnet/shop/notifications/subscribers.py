@@ -1,22 +1,17 @@
 """Creates the configured subscribers to the order feed, and runs their deliveries."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from cartnet.config.notifications import CUSTOMERS, OWNER
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.delivery import FeedSubscriber, SubscriberDelivery
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
+from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.notifications.mails.owner_mail import owner_mail
 from cartnet.shop.notifications.sending.mail import Mailer, MailSubscriber
 from cartnet.shop.notifications.webhook import WebhookSubscriber
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
-
-if TYPE_CHECKING:
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_logo import LogoCache
 
 
 def _make_subscribers(

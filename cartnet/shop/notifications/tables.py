@@ -1,7 +1,5 @@
 """Tables for order feed subscribers, for mail, and for alerts."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,12 +1,11 @@
 """Posts events with the headers and signature of Standard Webhooks 1.0."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac
 import re
-from typing import TYPE_CHECKING, Any, Final, override
+from collections.abc import Callable, Mapping
+from typing import Any, Final, override
 from urllib.parse import unquote_to_bytes
 
 import msgspec
@@ -20,14 +19,9 @@ from cartnet.base.escapes import describe_error
 from cartnet.base.http_failures import retry_after_seconds, unwrap_error
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
 from cartnet.base.private_networks import PrivateAddress, PublicOnlyReactor
-from cartnet.config.notifications import PREFIX
+from cartnet.config.notifications import PREFIX, Webhook
 from cartnet.shop.notifications.errors import SubscriberGone, Undelivered
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from cartnet.config.notifications import Webhook
-    from cartnet.shop.orders.feed import FeedEvent
+from cartnet.shop.orders.feed import FeedEvent
 
 _USERINFO: Final = re.compile(r"(?<=://)([^/?#]*)@")
 

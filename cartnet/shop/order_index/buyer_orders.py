@@ -1,20 +1,15 @@
 """Finds all of a shard's orders that have one email address."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.orders.search.finder import find_rows
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow
 
 
 async def find_buyer_orders(

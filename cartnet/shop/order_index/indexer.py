@@ -5,17 +5,17 @@ The shard's leader folds the addresses, because a state machine must not.
 
 # ruff: noqa: S608 (the SQL is made of constants)
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.documents.results import DocumentSummary
 from cartnet.shop.order_index.machine import IndexEntry, IndexOrders
 from cartnet.shop.orders.contacts import buyer_email, fold_term
@@ -24,11 +24,6 @@ from cartnet.shop.orders.tables import (
     NOT_INDEXED,
     NOT_INDEXED_TIME,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 BATCH_ORDERS_MAX: Final = 128
 

@@ -1,15 +1,11 @@
 """The background job that indexes each shard's new and changed orders."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.order_index.indexer import INDEX_ORDERS
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
 
 INDEX_SECONDS: Final = 30.0
 """The pause once a shard's index is complete. No search has to wait for the index."""

@@ -1,7 +1,5 @@
 """The table of lookups, and the command that indexes a batch of a shard's orders."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """API calls for numbered pages of orders, with their arguments and responses."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 import msgspec

@@ -4,24 +4,20 @@ Without this, every page of a full sync would count all orders, and skip all ear
 ones. A cached list is brought up to date before each use, from the order events.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 from twisted.internet.defer import DeferredLock
 
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.order_lists import calls, queries
 from cartnet.shop.orders.holds.reads import find_held_from_outside
 from cartnet.shop.orders.search.interrupted import InterruptedSearches
 from cartnet.shop.orders.search.page_search import COMMIT_SECONDS_MAX
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 _LISTS_MAX: Final = 4
 _LIST_SECONDS_MAX: Final = 600

@@ -6,25 +6,19 @@ never leaves a list that a client is paging through.
 
 # ruff: noqa: S608 (the SQL is made of constants)
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Sequence
+from typing import Any, Final
 
 import msgspec
 
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.search.conditions import sql_conditions
 from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.orders.statuses import OPEN_ORDERS, status_sql
 from cartnet.shop.orders.tables import ALL_ORDERS, Scope
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.order_lists.calls import OrderKeysArgs
+lazy from cartnet.shop.order_lists.calls import OrderKeysArgs
 
 Key = tuple[int, int]
 

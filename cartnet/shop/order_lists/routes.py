@@ -4,25 +4,20 @@ Every shard must respond, because a partial list would move a client's bookmark 
 missing orders for good.
 """
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from math import isqrt
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.order_lists import calls
 from cartnet.shop.order_lists.queries import OrderKeys
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
+from cartnet.shop.routing.routes import Routes
 
 _STRIDE_MIN: Final = 250
 

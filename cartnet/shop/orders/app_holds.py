@@ -5,14 +5,15 @@ and ends when it is released, the holder ships the order, or the order is cancel
 Releasing never affects the hold of a dispute, a refund or a test payment.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.callers import names_of
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders.commands import HoldOrder, ReleaseOrder
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.fulfilment import (
     APP_CHANGES_MAX,
@@ -21,13 +22,7 @@ from cartnet.shop.orders.fulfilment import (
     is_limited_token,
 )
 from cartnet.shop.orders.results import HELD, RELEASED
-from cartnet.shop.orders.tables import PREORDER_HOLDER
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.commands import HoldOrder, ReleaseOrder
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import PREORDER_HOLDER, OrderRow
 
 TOO_LATE: Final = stored_rejection(
     "conflict", "This order has been shipped, so it cannot be put on hold."

@@ -1,7 +1,5 @@
 """API calls and their arguments for orders and the order feed."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal, get_args
 
 import msgspec

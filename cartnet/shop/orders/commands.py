@@ -1,7 +1,5 @@
 """Log commands for orders and the order feed."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Annotated, Any, override
 

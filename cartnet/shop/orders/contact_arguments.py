@@ -4,25 +4,21 @@ The leader does this before it proposes the command. A state machine must not, b
 address formats and Unicode data differ between releases, so replicas could diverge.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import Any, Final, Protocol
 
 from msgspec.structs import asdict, replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
+from cartnet.shop.addresses.calls import AddressArgs
 from cartnet.shop.addresses.countries import (
     country_codes,
     format_address,
     normalise_address,
 )
-
-if TYPE_CHECKING:
-    from cartnet.shop.addresses.calls import AddressArgs
-    from cartnet.shop.checkout.calls import ContactArgs
-    from cartnet.shop.orders.calls import CorrectOrderArgs
-    from cartnet.shop.orders.contacts import StoredContact
+from cartnet.shop.checkout.calls import ContactArgs
+from cartnet.shop.orders.calls import CorrectOrderArgs
+from cartnet.shop.orders.contacts import StoredContact
 
 _OTHER_VAT_PREFIXES: Final = ("EL", "XI")
 """The VAT IDs of Greece and Northern Ireland start with these, not with ISO codes."""

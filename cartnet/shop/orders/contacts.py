@@ -1,7 +1,5 @@
 """Encodes an order's contact details for storage and for searching."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from hashlib import sha256

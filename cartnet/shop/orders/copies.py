@@ -7,29 +7,23 @@ shipped with its *first order*, and is on that shard too. The first order is its
 original, until one of the two is replaced. Any other copy is *plain*.
 """
 
-from __future__ import annotations
-
 from collections import deque
+from collections.abc import Iterable, Iterator
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import owners
 from cartnet.shop.orders.responses import decode_entry, to_response
-from cartnet.shop.orders.results import ListedAddition, ListedCopy
+from cartnet.shop.orders.results import ListedAddition, ListedCopy, Order
 from cartnet.shop.orders.tables import OrderRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
 
 COPIES_LISTED_MAX: Final = 100
 """The most copies that an order lists. The oldest plain copies are left out first."""

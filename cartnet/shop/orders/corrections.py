@@ -5,15 +5,15 @@ copy remains in the events when the order's contact is erased. A correction does
 change existing invoices or credit notes.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts.texts import (
     TOO_MUCH_TEXT,
     count_units,
@@ -22,22 +22,17 @@ from cartnet.shop.carts.texts import (
 )
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import contacts, events, owners
+from cartnet.shop.orders.commands import (
+    AnnotateOrder,
+    CorrectedLine,
+    CorrectOrder,
+    NoteOrder,
+)
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
 from cartnet.shop.orders.results import NOTED
+from cartnet.shop.orders.steps.commands import CopiedContact
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.commands import (
-        AnnotateOrder,
-        CorrectedLine,
-        CorrectOrder,
-        NoteOrder,
-    )
-    from cartnet.shop.orders.steps.commands import CopiedContact
-    from cartnet.shop.orders.tables import OrderRow
 
 STAFF_NOTES_MAX: Final = 50
 """The most notes that staff can add to one order. Notes count towards the limit on an

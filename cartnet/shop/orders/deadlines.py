@@ -4,17 +4,11 @@ Times are on the replicated clock. ``grace`` is the time for which the order's s
 held after its deadline (:func:`cartnet.shop.payments.sessions.grace_seconds`).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import HoldRow
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.orders.tables import HoldRow
 
 
 def own(hold: HoldRow, grace: int) -> int:

@@ -1,18 +1,13 @@
 """The due date of an order that is shipped first, and paid on invoice."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.shop.orders.tables import IS_OWED_ON_INVOICE
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.orders.tables import IS_OWED_ON_INVOICE, OrderRow
 
 _DAY_SECONDS: Final = 24 * 3600
 

@@ -4,8 +4,6 @@ A program may report a payment again after its customer has been erased. Without
 fingerprint, that would look like a second payment, which staff would then refund.
 """
 
-from __future__ import annotations
-
 import re
 from hashlib import sha256
 from typing import Final

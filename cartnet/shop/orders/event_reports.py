@@ -1,31 +1,24 @@
 """Reports new order events to the inventory group, which places them in the feed."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Callable
 
 from twisted.internet.defer import Deferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.api.poller import CoalescingPoller
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.calls import PLACE_EVENTS
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
 
 
 class EventReporter:

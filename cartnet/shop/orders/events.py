@@ -4,25 +4,19 @@ An event is written by the log entry that makes the change. The inventory group 
 gives it an offset in the feed of all shards (:mod:`cartnet.shop.orders.feed_offsets`).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.results import Change
 from cartnet.shop.orders.tables import (
     OrderEventRow,
     OrderRow,
     ShardCountersRow,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-
 
 FIRST_EVENT_KINDS: Final = ("placed", "unpaid")
 """The kinds of an order's first event. All later events count as changes."""

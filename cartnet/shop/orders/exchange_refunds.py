@@ -4,29 +4,24 @@ A refund can name an exchange. Once all units that came back for a free order ar
 refunded in this way, that order is cancelled by a step, and so are its own exchanges.
 """
 
-from __future__ import annotations
+from collections.abc import Iterator
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.return_plans import EXCHANGING, plan_refund
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.steps.tables import CancelExchange
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.orders.unit_counts import (
+    Exchange,
     UnitCounts,
     count_if_exchanged,
     units_by_item,
 )
 from cartnet.shop.refunds import rules as refunds
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
-    from cartnet.shop.orders.unit_counts import Exchange
-    from cartnet.shop.refunds.commands import RefundOrder
+from cartnet.shop.refunds.commands import RefundOrder
 
 NOT_EXCHANGED: Final = stored_rejection(
     "conflict",

@@ -5,20 +5,20 @@ new goods. Each can be cancelled or refunded without the other. The problem that
 is not stored. It is derived from both orders, which are always on the same shard.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.copies import original_of
 from cartnet.shop.orders.responses import to_response
-from cartnet.shop.orders.results import ExchangeProblem
-from cartnet.shop.orders.tables import ALL_ORDERS, UNSHIPPED, OrderRow
+from cartnet.shop.orders.results import ExchangeProblem, Order
+from cartnet.shop.orders.tables import ALL_ORDERS, UNSHIPPED, OrderRow, Scope
 from cartnet.shop.orders.unit_counts import (
+    Exchange,
     UnitCounts,
     is_counting,
     to_lines,
@@ -26,12 +26,6 @@ from cartnet.shop.orders.unit_counts import (
     unrefunded_units,
 )
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.tables import Scope
-    from cartnet.shop.orders.unit_counts import Exchange
 
 _MAY_HAVE_PROBLEM: Final = """
   SELECT free.log_index FROM orders AS free

@@ -1,32 +1,26 @@
 """Reads and follows the order feed, which merges the order events of all shards."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client, WatchHandle
+from cartnet.replication.replica.interfaces import Sink
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.orders import calls
 from cartnet.shop.orders.results import OffsetRange, OffsetRanges
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.client.interfaces import Client, WatchHandle
-    from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.orders.shard_ids import ShardIds
 
 EVENTS_AT_ONCE_MAX: Final = 100
 """The most order events that are read at once for a subscriber."""

@@ -1,25 +1,19 @@
 """The inventory group's handlers for the offsets of the order feed."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, override
+from collections.abc import Awaitable, Callable
+from typing import override
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.dispatcher import Dispatcher, Listener
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.orders import calls, feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.orders.new_event_watch import OffsetFeed
 from cartnet.shop.orders.results import OffsetRanges
 from cartnet.shop.shards import calls as shard_calls
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class OffsetHandlers(Listener):

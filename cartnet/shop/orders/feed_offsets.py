@@ -1,19 +1,15 @@
 """Assigns order events their offsets (positions) in the feed, in the inventory."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.tables import ShardProgressRow
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.orders.results import OffsetRange
 from cartnet.shop.orders.tables import FeedOffsetsRow, InventoryCountersRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.commands import AssignOffsets
 
 RANGES_AFTER: Final = "place > ? ORDER BY place LIMIT ?"
 """The SQL condition that selects the feed's ranges after a given offset.

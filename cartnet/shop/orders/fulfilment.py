@@ -4,10 +4,9 @@ If a payment, an expiry and a cancellation race, the first in the log wins. A ca
 order keeps a :class:`HoldRow` until the inventory group has restocked its lines.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -15,17 +14,28 @@ from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.config.shop import PAYMENT_MINUTES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import OPERATOR, CallerId, names_of
+from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import deadlines, erased_references
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import (
+    CancelOrder,
+    ConfirmPayment,
+    ConfirmRefund,
+    ExtendPayment,
+    MarkOrder,
+    ShipOrder,
+)
 from cartnet.shop.orders.copies import check_not_replaced, successors_of
 from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.holds.reads import find_obstacles
 from cartnet.shop.orders.holds.refunded import is_paid_back
 from cartnet.shop.orders.references import normalise_tracking
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.return_plans import EXCHANGING, plan_cancellation
 from cartnet.shop.orders.steps.tables import check_idle
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
@@ -38,22 +48,6 @@ from cartnet.shop.refunds import moves, restocks, shipping_hold
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds.history import CANCELLATION, MOVED
 from cartnet.shop.refunds.restocks import ALL_UNITS, NO_UNITS, ReturnPlan
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import KeyedCommand
-    from cartnet.shop.orders.commands import (
-        CancelOrder,
-        ConfirmPayment,
-        ConfirmRefund,
-        ExtendPayment,
-        MarkOrder,
-        ShipOrder,
-    )
-    from cartnet.shop.orders.results import Order
-
 
 CancelResult = orders.OrderOrSaga | CommandRejected
 

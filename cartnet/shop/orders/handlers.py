@@ -1,11 +1,10 @@
 """A shard's handlers for order calls. Staff calls arrive through a balancer."""
 
-from __future__ import annotations
-
 import hmac
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
 import msgspec
 from msgspec.structs import replace
@@ -13,9 +12,13 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.other_shards import names_of
 from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.api.request_context import RequestContext, Response
+from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import calls, contact_arguments, contacts
@@ -45,14 +48,6 @@ from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import MovePayment
 from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext, Response
-    from cartnet.shop.checkout.coordinator import Coordinator
 
 
 class _Change(Protocol):

@@ -6,14 +6,16 @@ for each tax rate, invoices minus credit notes always equal the order minus its 
 (guarantee B3).
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from msgspec.structs import asdict, replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.results import (
     LEGACY_SERIES,
@@ -26,25 +28,18 @@ from cartnet.shop.documents.results import (
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders.commands import IssueInvoice, StoreLegacyDocuments
 from cartnet.shop.orders.copies import find_exchanged_number
 from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.fulfilment import CANCELLED
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.rules import reload
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.results import Credit, RefundedLine
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.commands import IssueInvoice, StoreLegacyDocuments
-    from cartnet.shop.orders.tables import OrderRow
 
 INVOICES_MAX: Final = 10
 """The most invoices of one order, including those that have been replaced."""

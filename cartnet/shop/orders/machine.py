@@ -1,7 +1,5 @@
 """The orders' part of the state machines."""
 
-from __future__ import annotations
-
 from typing import Final, assert_never
 
 from cartnet.replication.objects.commands import (

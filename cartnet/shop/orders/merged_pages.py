@@ -1,18 +1,14 @@
 """Merges several shards' pages of orders into one, without decoding the orders."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Coroutine, Sequence
 from math import ceil
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import gather
 from cartnet.shop.orders.search.criteria import OrderPosition
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Sequence
 
 
 class Page(msgspec.Struct):

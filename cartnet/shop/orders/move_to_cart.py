@@ -4,27 +4,23 @@ One log entry cancels the order and fills the cart. A repeated command finds the
 cancelled and leaves the cart alone, so it needs no idempotency key.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.results import CartFrozen
+from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import LineText, Texts, count_units, decode_texts
 from cartnet.shop.orders import fulfilment
+from cartnet.shop.orders.commands import CancelOrder
+from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.payments.sessions import CLEARING
 from cartnet.shop.payments.tables import PaymentSessionRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.carts.tables import CartRow
-    from cartnet.shop.orders.commands import CancelOrder
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.tables import OrderRow
 
 MOVED_TO_CART_NOTE: Final = "moved back to the cart"
 """The note on the cancellation of an order that was moved back to the cart.

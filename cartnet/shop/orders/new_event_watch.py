@@ -1,18 +1,14 @@
 """Serves ``watch_places``, which tells readers of the order feed that it has grown."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, override
+from typing import override
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS
+from cartnet.replication.replica.interfaces import Sink
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.orders import feed_offsets
-
-if TYPE_CHECKING:
-    from cartnet.replication.replica.interfaces import Sink
 
 _encode = msgspec.json.Encoder().encode
 

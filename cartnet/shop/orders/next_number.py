@@ -1,7 +1,5 @@
 """Raises the next order number, in the inventory's state machine."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

@@ -1,24 +1,18 @@
 """Reaches the other shards on which an account has orders, from a balancer."""
 
-from __future__ import annotations
+from collections.abc import Sequence
+from typing import NamedTuple
 
-from typing import TYPE_CHECKING, NamedTuple
+import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
-from cartnet.shop.api.identity import GET_ACCOUNT
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.api.identity import GET_ACCOUNT, OwnAccount
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.orders.calls import GET_ORDER, GET_OWNED_ORDER
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    import msgspec
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.identity import OwnAccount
-    from cartnet.shop.routing.forwarder import Forwarder
+from cartnet.shop.routing.forwarder import Forwarder
 
 
 class Reached(NamedTuple):

@@ -3,24 +3,20 @@
 An email address alone never gives an account an order, because nobody has verified it.
 """
 
-from __future__ import annotations
-
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, events
+from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import StaffEntry
 
 BY_STAFF: Final = "staff"
 BY_LINK: Final = "link"

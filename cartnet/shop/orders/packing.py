@@ -4,21 +4,16 @@ A packer has the right ``packing``, but not ``orders``. Only a balancer knows th
 it sends the shard the trusted argument ``as_packer``.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import among
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables, among
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.commands import MarkOrder, ShipOrder
 from cartnet.shop.orders.holds.linked import find_partners
 from cartnet.shop.orders.holds.reads import build_held_query, find_obstacles
 from cartnet.shop.orders.tables import UNSHIPPED, OrderEventRow, OrderRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
 
 SHIPPED_DAYS: Final = 7
 """The time for which a packer keeps access to an order after it has been shipped."""

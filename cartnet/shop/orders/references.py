@@ -1,7 +1,5 @@
 """Reads order numbers and tracking numbers as people and other programs write them."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

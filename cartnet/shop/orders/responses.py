@@ -1,15 +1,14 @@
 """Builds the API's view of an order from its rows."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from itertools import batched, repeat
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.carts.texts import decode_texts
 from cartnet.shop.documents import rules as documents
 from cartnet.shop.documents.tables import DocumentRow
@@ -25,23 +24,23 @@ from cartnet.shop.orders.results import (
     StaffEntry,
 )
 from cartnet.shop.orders.swap_history.reads import as_before, done_swaps, with_swaps
-from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
+from cartnet.shop.orders.swap_history.tables import OrderSwapRow
+from cartnet.shop.orders.tables import (
+    HoldRow,
+    OrderEventRow,
+    OrderLineRow,
+    OrderRow,
+    PaymentRow,
+)
 from cartnet.shop.payments.sessions import action_of, grace_seconds, is_clearing_after
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
+from cartnet.shop.pricing.results import Breakdown, Charge
 from cartnet.shop.pricing.tables import CurrencyRow
 from cartnet.shop.refunds import disputes, history, shipping_hold
 from cartnet.shop.refunds.rules import is_test_payment
 from cartnet.shop.settings.model import Seller
 from cartnet.shop.visits.sources import decode_source
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.swap_history.tables import OrderSwapRow
-    from cartnet.shop.orders.tables import OrderLineRow
-    from cartnet.shop.pricing.results import Breakdown, Charge
 
 _PREFETCHED_ORDERS_MAX: Final = 1_024
 

@@ -1,7 +1,5 @@
 """Results and API responses for orders and the order feed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Annotated, Final, Literal, cast
 

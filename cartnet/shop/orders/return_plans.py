@@ -1,19 +1,19 @@
 """Decides which units a refund or a cancellation restocks after an exchange."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.orders.unit_counts import to_lines, units_by_item, unrefunded_units
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.orders.unit_counts import (
+    UnitCounts,
+    to_lines,
+    units_by_item,
+    unrefunded_units,
+)
 from cartnet.shop.refunds import history
+from cartnet.shop.refunds.commands import RefundOrder
 from cartnet.shop.refunds.restocks import ReturnPlan, plan_of
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import RequestedLine
-    from cartnet.shop.orders.unit_counts import UnitCounts
-    from cartnet.shop.refunds.commands import RefundOrder
 
 EXCHANGING: Final = CommandRejected(
     "unavailable", "This order's items are being exchanged: try again in a moment."

@@ -1,18 +1,22 @@
 """A balancer's routes for order calls. Staff calls can span all shards."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import Any, Final, Protocol
 
 import msgspec
 from msgspec.structs import replace
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.identity import GET_ACCOUNT
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.orders import calls, packing, views
@@ -20,21 +24,11 @@ from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.merged_pages import Page, merge_pages, read_in_shares
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
+from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.refunds import calls as refund_calls
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import OPERATOR, is_guest
 from cartnet.shop.shards.probe import is_response
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.rpc.arguments import Arguments
-    from cartnet.shop.api.request_context import RequestContext, Response
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.routes import Routes
 
 
 class _AboutOrder(Protocol):

@@ -5,9 +5,8 @@ deleted if the checkout fails. An order's id consists of the shard's random id a
 log index of the ``begin_checkout`` command that created the order.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -15,10 +14,11 @@ from msgspec.structs import replace
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import count_units, decode_texts, longest_length
 from cartnet.shop.checkout import text_checks
-from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.checkout.commands import Allocated, BeginCheckout, RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.machines import old_rules
@@ -43,12 +43,6 @@ from cartnet.shop.pricing.order_prices import encode_breakdown
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds import restocks
 from cartnet.shop.sessions.users import GUEST_PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import Allocated, BeginCheckout
 
 RESTOCKS_AT_ONCE_MAX: Final = 256
 """The most orders awaiting restocking that a shard's leader reads in one scan."""

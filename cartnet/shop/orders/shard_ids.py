@@ -1,21 +1,15 @@
 """Finds an order's shard from the shard's random id, which starts every order id."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.field_types import GroupId, is_valid
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.orders.calls import LIST_EVENTS
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.shards.clients import missing_shard
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.shards.follower import ShardMap
+from cartnet.shop.shards.follower import ShardMap
 
 
 class ShardIds:

@@ -3,23 +3,19 @@
 The rule exists twice: in Python for responses, and in SQL for searches.
 """
 
-from __future__ import annotations
+from typing import Final, Literal
 
-from typing import TYPE_CHECKING, Final, Literal
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.holds.kinds import holds_of
 from cartnet.shop.orders.holds.reads import build_held_condition
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.tables import (
     ALL_ORDERS,
     PAYMENT_METHOD,
     PREORDER_HOLDER,
     UNSHIPPED,
+    Scope,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.tables import Scope
 
 Status = Literal[
     "pending", "on-hold", "processing", "completed", "cancelled", "refunded"

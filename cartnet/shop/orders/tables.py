@@ -1,7 +1,5 @@
 """Tables for orders and the order feed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Final, NamedTuple
 

@@ -9,28 +9,22 @@ ever restocked, so each unit goes back into stock at most once. Once an order ha
 exchange, each later refund and exchange stores how many sold units it took.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import events
 from cartnet.shop.orders.copies import find_copies, is_exchange
 from cartnet.shop.orders.responses import to_response
-from cartnet.shop.orders.results import ExchangedUnits, UnitCount
+from cartnet.shop.orders.results import ExchangedUnits, Order, StaffEntry, UnitCount
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.restocks import decode_plan
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order, StaffEntry
-    from cartnet.shop.refunds.results import RefundedLine
+from cartnet.shop.refunds.results import RefundedLine
 
 _SETTLED_KEY: Final = "exchange_settled"
 """The key of a free order's metadata that holds the reason of an accepted problem."""

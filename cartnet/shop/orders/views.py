@@ -4,8 +4,6 @@ Every response passes through one of these functions. Only the mail sender reads
 orders.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

@@ -1,17 +1,12 @@
 """A shard's handler for the counts of its orders."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.overview import queries
 from cartnet.shop.overview.calls import COUNT_ORDERS
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext, Response
-    from cartnet.shop.overview.results import OrderListCounts
+from cartnet.shop.overview.results import OrderListCounts
 
 
 class OrderCountHandler:

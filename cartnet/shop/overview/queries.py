@@ -4,16 +4,16 @@ A shard runs its reads one after another, so each query of orders reads a limite
 of rows, and finds them through an index.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
+from collections.abc import Sequence
 from itertools import starmap
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.due_dates import owed_sql
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.responses import stored_currency
@@ -29,17 +29,12 @@ from cartnet.shop.orders.tables import (
 from cartnet.shop.overview.results import (
     BY_STAFF,
     UNKNOWN,
+    CurrencyKey,
     OrderListCounts,
     SalesPart,
     SourceSubtotal,
     Subtotal,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.overview.results import CurrencyKey
 
 type _Currencies = dict[CurrencyKey, CurrencyKey]
 """The real currency for each one in the table, where old orders have no code."""

@@ -1,7 +1,5 @@
 """The owner's overview, and each shard's part of it. Amounts are in minor units."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 import msgspec

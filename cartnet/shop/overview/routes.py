@@ -1,18 +1,22 @@
 """A balancer's route for the owner's overview."""
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter, defaultdict
-from datetime import datetime, time, timedelta
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Sequence
+from datetime import date, datetime, time, timedelta
+from typing import Final
 from zoneinfo import ZoneInfo
 
 import msgspec
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, gather_pair
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
+from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.overview import calls
 from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
 from cartnet.shop.overview.results import (
@@ -32,19 +36,9 @@ from cartnet.shop.overview.results import (
 )
 from cartnet.shop.overview.shard_reader import ShardReader
 from cartnet.shop.overview.sources import join_sources
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.search.calls import GET_STOCK_SUMMARY
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-    from datetime import date
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.api.arguments import NoArguments
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 LOW_ITEMS_LISTED_MAX: Final = 20
 """The most items that the overview lists as low on stock. Its count of such items has

@@ -1,21 +1,15 @@
 """Reads one shard's part of the overview, in many calls that share a deadline."""
 
-from __future__ import annotations
+from collections.abc import Sequence
 
-from typing import TYPE_CHECKING
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send
 from cartnet.shop.overview import calls
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.overview.results import SalesPart
+from cartnet.shop.overview.results import SalesPart
 
 
 class ShardReader:

@@ -1,11 +1,6 @@
 """Decides which orders count for the best sellers and for exports of sales."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order, StaffEntry
+from cartnet.shop.orders.results import Order, StaffEntry
 
 
 def is_sale(order: Order) -> bool:

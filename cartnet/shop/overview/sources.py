@@ -1,30 +1,26 @@
 """Adds up the inventory's visits, and joins them with the shards' orders by source."""
 
-from __future__ import annotations
-
 import heapq
 from collections import defaultdict
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final
+from datetime import date
+from typing import Final
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.overview.results import (
     BY_STAFF,
     UNKNOWN,
+    CurrencyKey,
     DayVisits,
     ListedSource,
     Revenue,
+    SalesPart,
     SourceFigures,
     Sources,
     VisitSums,
 )
 from cartnet.shop.visits.sources import OTHER, Source, decode_source, encode_source
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-    from datetime import date
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.overview.results import CurrencyKey, SalesPart
 
 SOURCES_LISTED_MAX: Final = 100
 """The most sources and campaigns that the overview lists. The rest count as Other."""

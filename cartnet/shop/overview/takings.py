@@ -3,14 +3,13 @@
 It follows the order events, because money counts on the day on which it changed hands.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
 
 import msgspec
 
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.responses import decode_entry, stored_currency
 from cartnet.shop.orders.tables import (
@@ -25,11 +24,6 @@ from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds.failures import NOT_OWED
 from cartnet.shop.refunds.history import MOVED, credit_of
 from cartnet.shop.refunds.tables import RefundRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 EVENTS_PER_PART: Final = 500
 """The most order events that one query adds up."""

@@ -1,7 +1,5 @@
 """API calls and their arguments for pages that staff write, such as the terms."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, cast
 
 from msgspec import Meta

@@ -1,7 +1,5 @@
 """Log commands for the text pages that the shop's owner writes."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Annotated, Any, override
 

@@ -1,7 +1,5 @@
 """The part of the inventory's state machine that stores pages, such as the terms."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.commands import (

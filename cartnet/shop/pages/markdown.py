@@ -4,16 +4,12 @@ The dialect is CommonMark with tables. Single line breaks are kept, because post
 addresses need them.
 """
 
-from __future__ import annotations
-
 import re
 from html import escape
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from markdown_it import MarkdownIt
-
-if TYPE_CHECKING:
-    from markdown_it.token import Token
+from markdown_it.token import Token
 
 TABLE_CELLS_MAX: Final = 20_000
 """A text's tables stay plain text if they could have more cells than this. The parser

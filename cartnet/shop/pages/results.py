@@ -1,7 +1,5 @@
 """API responses for the pages that staff write, such as the terms of sale."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -1,22 +1,17 @@
 """A balancer's routes for reading and previewing the shop's own pages."""
 
-from __future__ import annotations
-
 from functools import lru_cache, partial
-from typing import TYPE_CHECKING
 
 import msgspec
 
+from cartnet.base.environment import Environment
 from cartnet.base.timeouts import limit_threads, observe
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.machines.content_versions import compute_version
 from cartnet.shop.pages import calls
 from cartnet.shop.pages.results import ContentPage, PagePreview
 from cartnet.shop.pages.rules import OWN_PAGES_MAX
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
+from cartnet.shop.routing.routes import Routes
 
 
 def render_markdown(text: str) -> str:

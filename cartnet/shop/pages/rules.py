@@ -1,18 +1,14 @@
 """Reads and changes staff-written content pages in the inventory's state machine."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.content_versions import compute_version
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.pages.results import PageList, PageSummary
 from cartnet.shop.pages.tables import PageRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.pages.commands import PutPage, RemovePage
 
 OWN_PAGES_MAX: Final = 50
 """The most pages that staff can create. Creating another fails with ``too_large``."""

@@ -1,7 +1,5 @@
 """The table of the content pages that staff write, such as the shop's terms."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

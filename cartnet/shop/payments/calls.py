@@ -1,7 +1,5 @@
 """API calls and their arguments for card payments and unmatched payments."""
 
-from __future__ import annotations
-
 from typing import Final, Literal
 
 from cartnet.base.stripe_api import PaymentAction

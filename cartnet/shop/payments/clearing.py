@@ -4,24 +4,19 @@ The order stays unpaid, and its Stripe session stays open, until the money arriv
 the payment fails. Nobody can stop the payment meanwhile.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import deadlines, events
-from cartnet.shop.orders.tables import HoldRow
+from cartnet.shop.orders.tables import HoldRow, OrderRow
+from cartnet.shop.payments.commands import UpdateClearing
 from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds.rules import STRIPE
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
-    from cartnet.shop.payments.commands import UpdateClearing
 
 CLEARING_DAYS: Final = 21
 """An order keeps its stock for this many days while its payment is clearing."""

@@ -1,7 +1,5 @@
 """Log commands for payment sessions and unmatched payments."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from cartnet.base import versions

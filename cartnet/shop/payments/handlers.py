@@ -1,14 +1,15 @@
 """The shards' and the inventory's handlers for the internal calls about payments."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import asdict
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.calls import GetOrderArgs
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.orders.views import for_staff
@@ -23,13 +24,6 @@ from cartnet.shop.payments.stripe.tasks import list_tasks
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import UpdateRefund
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.orders.calls import GetOrderArgs
 
 
 class PaymentSessionHandlers:

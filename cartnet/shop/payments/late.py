@@ -4,24 +4,17 @@ Staff who see a transfer for a cancelled order enter the successor as paid. A pr
 that reads the bank statement then reports the same transfer for the cancelled order.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import successors_of
 from cartnet.shop.orders.responses import to_response
-from cartnet.shop.orders.tables import PaymentRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
 
 
 def match_with_successor(

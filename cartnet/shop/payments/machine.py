@@ -1,7 +1,5 @@
 """The payments' part of the state machines."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.machine import CommandResult

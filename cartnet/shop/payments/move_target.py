@@ -3,22 +3,17 @@
 The target may be on another shard than the cancelled order, so a balancer does this.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NoReturn
+from collections.abc import Iterable
+from typing import NoReturn
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
 from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.shop.orders.contacts import fold_email
+from cartnet.shop.orders.results import Order
 from cartnet.shop.refunds.history import MOVED
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.orders.results import Order
 
 
 def needs_check(order: Order, to: int) -> bool:

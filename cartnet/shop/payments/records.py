@@ -1,33 +1,29 @@
 """Reads and writes the groups' payment records, from any process of the cluster."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
+from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.orders import erased_references
 from cartnet.shop.orders.calls import CONFIRM_PAYMENT, GET_ORDER
+from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.payments import calls
-from cartnet.shop.payments.results import PaymentState, UnmatchedPayments
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.payments.results import (
-        DisputedOrder,
-        StripeTask,
-        UnmatchedPayment,
-    )
+from cartnet.shop.payments.results import (
+    DisputedOrder,
+    PaymentState,
+    StripeTask,
+    UnmatchedPayment,
+    UnmatchedPayments,
+)
 
 
 class Payment(msgspec.Struct, frozen=True):

@@ -1,7 +1,5 @@
 """Results and API responses for payments."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.orders.results import Order

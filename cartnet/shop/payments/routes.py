@@ -1,24 +1,27 @@
 """A balancer's routes for card payments and unmatched payments."""
 
-from __future__ import annotations
-
 import math
+from collections.abc import Callable, Coroutine, Sequence
 from contextlib import suppress
 from itertools import chain
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import StripeRefusedError
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.errors import timed_out
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.orders import calls as order_calls
 from cartnet.shop.orders.other_shards import read_own_order
+from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.payments import calls, move_target
-from cartnet.shop.payments.records import Payment
+from cartnet.shop.payments.records import Payment, PaymentRecords
 from cartnet.shop.payments.results import (
     DisputedOrder,
     PaymentPage,
@@ -27,25 +30,13 @@ from cartnet.shop.payments.results import (
     TransferQr,
     UnmatchedPayments,
 )
-from cartnet.shop.payments.stripe.service import not_payable
+from cartnet.shop.payments.stripe.service import StripeService, not_payable
 from cartnet.shop.payments.transfer_qr import transfer_code
 from cartnet.shop.refunds.calls import MOVE_PAYMENT, MovePaymentArgs
 from cartnet.shop.refunds.failures import is_dispute
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.file_warning import STRIPE_KEYS_MISSING
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import RequestContext, Response
-    from cartnet.shop.orders.results import PlacedOrder
-    from cartnet.shop.payments.records import PaymentRecords
-    from cartnet.shop.payments.stripe.service import StripeService
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
-
 
 CANCEL_WAIT_SECONDS_MAX: Final = 3.0
 """The longest that a cancellation waits for Stripe to end the order's session."""

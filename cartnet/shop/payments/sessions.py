@@ -5,25 +5,19 @@ beyond the payment deadline, until the session is closed or ``SESSION_GRACE_SECO
 are over.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.stripe_api import PaymentAction
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.orders.tables import HoldRow
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.orders.results import Change
+from cartnet.shop.orders.tables import HoldRow, OrderRow
+from cartnet.shop.payments.commands import ClosePaymentSession, OpenPaymentSession
 from cartnet.shop.payments.tables import PaymentSessionRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Change
-    from cartnet.shop.orders.tables import OrderRow
-    from cartnet.shop.payments.commands import ClosePaymentSession, OpenPaymentSession
 
 SESSION_GRACE_SECONDS: Final = 3600
 """The time for which an unpaid order keeps its stock after its deadline, if Stripe

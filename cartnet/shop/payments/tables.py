@@ -1,7 +1,5 @@
 """A shard's payment sessions, and the inventory's unmatched payments."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,20 +1,16 @@
 """The QR code from which banking apps fill in a transfer in euros (EPC069-12, 3.1)."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 lazy import segno
 
 from cartnet.base.i18n import pgettext, use_language
 from cartnet.shop.addresses.model import EU_COUNTRIES
+from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.seller_fields import is_in_bank_details
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.model import Settings
 
 _EEA_COUNTRIES: Final = (*EU_COUNTRIES, "IS", "LI", "NO")
 """An account in any other country needs a BIC, which the settings do not have."""

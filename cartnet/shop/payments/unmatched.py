@@ -8,26 +8,22 @@ Stripe, or when it is later confirmed with the right amount. It never returns, e
 its refund fails.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import owner_notices
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.payments.commands import (
+    DisputeUnmatchedPayment,
+    RecordUnmatchedPayment,
+    ResolveUnmatchedPayment,
+)
 from cartnet.shop.payments.results import UnmatchedPayment, UnmatchedPayments
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.payments.commands import (
-        DisputeUnmatchedPayment,
-        RecordUnmatchedPayment,
-        ResolveUnmatchedPayment,
-    )
 
 UNMATCHED_PAYMENTS_LISTED_MAX: Final = 200
 """The most unmatched payments that are listed at once. The oldest come first."""

@@ -1,17 +1,13 @@
 """A console's bounded cache of pictures and thumbnails on disk."""
 
-from __future__ import annotations
-
 import os
 import zlib
 from contextlib import ExitStack, suppress
+from pathlib import Path
 from tempfile import mkstemp
-from typing import TYPE_CHECKING, BinaryIO, Final
+from typing import BinaryIO, Final
 
 from cartnet.replication.storage.folders import make_folder
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 _BLOCK_BYTES: Final = 4096
 _READ_BYTES: Final = 256 * 1024

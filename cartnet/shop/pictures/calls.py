@@ -1,7 +1,5 @@
 """The internal calls that transfer pictures. Any inventory replica serves them."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 import msgspec

@@ -4,23 +4,19 @@ The files are spread over subfolders, called buckets. A picture's bucket is the 
 two characters of its name.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 from collections import Counter
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from hashlib import file_digest, sha256
+from pathlib import Path
 from tempfile import mkstemp
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.storage.folders import make_folder, sync_folder
 from cartnet.shop.pictures.names import BUCKETS, NAME, is_intact, stem_of
 from cartnet.shop.pictures.store import CHUNK_BYTES
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-    from pathlib import Path
 
 SYNC_BYTES: Final = 16 * CHUNK_BYTES
 """The number of bytes of an incoming picture that are written between two syncs.

@@ -4,16 +4,12 @@ A small file can describe an enormous picture, or crash a decoder. Neither may h
 replicas that share the console's process.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
 from cartnet.base.worker_process import WorkerProcess
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.shop.pictures.names import Size
+from cartnet.shop.pictures.names import Size
+lazy from cartnet.base.environment import Environment
 
 PICTURE_PIXELS_MAX: Final = 64_000_000
 """The most pixels that an uploaded picture may have."""

@@ -1,7 +1,5 @@
 """Checks uploads and makes thumbnails with Pillow. Runs only in a child process."""
 
-from __future__ import annotations
-
 import warnings
 from contextlib import suppress
 from io import BytesIO

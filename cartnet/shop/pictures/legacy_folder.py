@@ -1,16 +1,11 @@
 """The folder in which releases up to 0.5.0 kept a web server's uploaded pictures."""
 
-from __future__ import annotations
-
 import os
+from collections.abc import Iterator
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 from cartnet.shop.pictures.names import NAME, is_intact
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
 
 
 class LegacyFolder:

@@ -1,30 +1,24 @@
 """Uploads and serves pictures for a console (web server)."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
 from io import BytesIO
 from itertools import islice
-from typing import TYPE_CHECKING, Any, BinaryIO, Final
+from typing import Any, BinaryIO, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore, pause
+from cartnet.shop.pictures.cache import DiskCache
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
 from cartnet.shop.pictures.image_process import ImageProcess, RefusedPicture
+from cartnet.shop.pictures.legacy_folder import LegacyFolder
 from cartnet.shop.pictures.names import Size, extension_of, stem_of
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.pictures.cache import DiskCache
-    from cartnet.shop.pictures.legacy_folder import LegacyFolder
-    from cartnet.shop.pictures.store import PictureStore
+from cartnet.shop.pictures.store import PictureStore
 
 PICTURE_FETCHES_MAX: Final = 3
 """The most pictures that a console fetches from the store at once."""

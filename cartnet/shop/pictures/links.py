@@ -1,14 +1,10 @@
 """Pictures that an item links to on another server, and their uploaded copies."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final, Protocol
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Final, Protocol
 
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
 
 LINK: Final = re.compile(r"https?://[!-~]+")
 

@@ -4,8 +4,6 @@ Each function keeps only the parts that affect how the picture looks, including 
 colour profile. A file without metadata comes out byte for byte as it went in.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

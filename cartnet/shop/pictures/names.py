@@ -1,7 +1,5 @@
 """Picture names, formats and thumbnail widths."""
 
-from __future__ import annotations
-
 import re
 from hashlib import sha256
 from typing import Final, Literal

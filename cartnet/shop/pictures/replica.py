@@ -6,30 +6,23 @@ pictures. The scrub task rereads the files, and sets damaged ones aside so that 
 repair task replaces them.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore, pause
-from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.dispatcher import Dispatcher, Listener
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.pictures import calls
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX, Chunk, Digests, Names
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.pictures.folder import PictureFolder
-    from cartnet.shop.pictures.replicated_store import ReplicatedStore
+from cartnet.shop.pictures.folder import PictureFolder
+from cartnet.shop.pictures.replicated_store import ReplicatedStore
 
 PICTURE_REPAIR_SECONDS: Final = 5.0
 """The interval at which a replica compares its pictures with those of its peers."""

@@ -5,18 +5,20 @@ needs no leader and no log. A write goes to all voting replicas, and a read need
 one intact copy.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Callable, Coroutine, Iterable, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import IterativeSemaphore
+from cartnet.replication.client.interfaces import GroupCalls
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.raft.quorum import majority
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send
@@ -24,13 +26,6 @@ from cartnet.shop.pictures import calls
 from cartnet.shop.pictures.calls import NAMES_PER_CALL_MAX
 from cartnet.shop.pictures.names import is_intact
 from cartnet.shop.pictures.store import CHUNK_BYTES
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Sequence
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import GroupCalls
-    from cartnet.replication.cluster.membership_view import MembershipView
 
 FIND_SECONDS_MAX: Final = 1.0
 """The longest wait for a replica to say whether it has a picture, provided that enough

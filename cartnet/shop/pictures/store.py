@@ -1,11 +1,7 @@
 """The interface of the picture store, on the inventory's replicas or in PostgreSQL."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Protocol
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
+from collections.abc import Sequence
+from typing import Final, Protocol
 
 CHUNK_BYTES: Final = 128 * 1024
 """Pictures are transferred in chunks of this size, to avoid blocking the reactor.

@@ -1,7 +1,5 @@
 """API calls, their arguments and their responses for pre-orders."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

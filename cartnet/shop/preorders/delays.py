@@ -3,9 +3,8 @@
 The event causes the customer's mail, so a repeated command must not record another.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Final
+from collections.abc import Sequence
+from typing import Annotated, Final
 
 from msgspec.structs import replace
 
@@ -24,12 +23,8 @@ from cartnet.shop.orders.swap_history.reads import (
     done_swaps,
     lines_before,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.orders.swap_history.tables import OrderSwapRow
-    from cartnet.shop.orders.tables import OrderEventRow, OrderRow
+from cartnet.shop.orders.swap_history.tables import OrderSwapRow
+from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 
 
 class AnnounceDelay(Command, frozen=True, tag="announce_delay"):

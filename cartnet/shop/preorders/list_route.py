@@ -1,32 +1,26 @@
 """A balancer's route, which lists the pre-orders of all shards."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, gather_pair
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.fields import line_name
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.preorders import calls
 from cartnet.shop.preorders.calls import AwaitedItem, Preorders
 from cartnet.shop.preorders.queries import PREORDERS_PER_PAGE_MAX
 from cartnet.shop.preorders.reads import read_items, read_page, read_totals
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.preorders.totals import ShardTotals, Total
-    from cartnet.shop.routing.routes import Routes
-
+from cartnet.shop.preorders.totals import ShardTotals, Total
+from cartnet.shop.routing.routes import Routes
 
 _CACHE_SECONDS: Final = 10.0
 _CACHED_TOTALS_MAX: Final = 32

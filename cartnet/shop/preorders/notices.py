@@ -7,15 +7,11 @@ to a first delay of up to 30 days, which is announced no later than the promised
 Any other delay cancels the order, unless the customer agrees to it in time.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from datetime import date, timedelta
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 SILENT_CONSENT_DAYS: Final = 30
 """The longest first delay to which a customer in the US consents by staying silent."""

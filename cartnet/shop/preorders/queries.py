@@ -1,13 +1,12 @@
 """Finds a shard's orders that wait for pre-ordered goods."""
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 
 import msgspec
 
-from cartnet.replication.objects.tables import padded
+from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.orders import contacts, events
 from cartnet.shop.orders.results import DELAYED, SWAPPED
 from cartnet.shop.orders.tables import (
@@ -31,12 +30,6 @@ from cartnet.shop.preorders.notices import OrderDates
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.tables import RefundRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.tables import Tables
-
 
 PREORDERS_PER_PAGE_MAX: Final = 200
 """The limit in `list_preorders` on each of orders, ordered items and due items."""

@@ -1,24 +1,17 @@
 """A balancer's reads of the shards' waiting orders, and of the inventory's items."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING
 
 from cartnet.base.limits import ITEM_IDS_MAX
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import GET_ITEMS
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.preorders import calls
-from cartnet.shop.preorders.queries import WaitingPart
+from cartnet.shop.preorders.queries import WaitingOrder, WaitingPart
 from cartnet.shop.preorders.totals import ShardTotals
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.preorders.queries import WaitingOrder
 
 
 async def read_items(inventory: Client, ids: list[str], deadline: float) -> list[Item]:

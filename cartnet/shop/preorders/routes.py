@@ -1,12 +1,15 @@
 """A balancer's routes, which release the waiting orders or announce a delay to them."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.orders.calls import RELEASE_ORDER
@@ -14,6 +17,7 @@ from cartnet.shop.orders.tables import PREORDER_HOLDER
 from cartnet.shop.preorders import calls
 from cartnet.shop.preorders.calls import AnnouncedDelay, ReleasedPreorders
 from cartnet.shop.preorders.notices import Notice, plan_notice
+from cartnet.shop.preorders.queries import WaitingOrder, WaitingPart
 from cartnet.shop.preorders.reads import (
     read_items,
     read_totals,
@@ -21,17 +25,8 @@ from cartnet.shop.preorders.reads import (
     read_waiting,
 )
 from cartnet.shop.pricing.tax import home_of
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine, Iterable
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.preorders.queries import WaitingOrder, WaitingPart
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 
 type CallFor = Callable[[str], BoundCall[object]]
 """Builds the call that changes the order with a given id."""

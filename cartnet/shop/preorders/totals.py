@@ -1,16 +1,12 @@
 """Adds up a shard's waiting and unpacked units in SQL, without loading the orders."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.preorders.queries import find_unsettled, waits_for_sql
 from cartnet.shop.refunds.results import Credit
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 _ITEMS_AT_ONCE: Final = 500
 

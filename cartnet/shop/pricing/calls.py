@@ -1,7 +1,5 @@
 """API calls and their arguments for quotes."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 from msgspec import Meta

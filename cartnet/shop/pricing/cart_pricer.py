@@ -1,22 +1,17 @@
 """Prices carts at a balancer or web server, from its caches."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
 
+from cartnet.shop.carts.results import PricedCart
+from cartnet.shop.catalogue.cache_tracker import ItemTracker
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.pricing import pickup_rates
 from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart, price_cart
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.shop.carts.results import PricedCart
-    from cartnet.shop.catalogue.cache_tracker import ItemTracker
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 FETCH_SECONDS_MAX: Final = 2.0
 """A cart is marked as stale if its uncached items take longer than this to fetch."""

@@ -1,22 +1,17 @@
 """Adds names and prices from a balancer's catalogue cache to a shard's cart."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
 from cartnet.shop.catalogue.fields import line_name
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.pricing.quote import Prices, quote
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.settings.model import Settings
-    from cartnet.shop.tax_table.results import PlaceRates
+from cartnet.shop.settings.model import Settings
+from cartnet.shop.tax_table.results import PlaceRates
 
 
 class ShardCart(Cart, frozen=True):

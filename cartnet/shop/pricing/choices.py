@@ -1,15 +1,9 @@
 """Extracts the choices that affect the price from a quote or checkout call."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.shop.addresses.countries import normalise_place
 from cartnet.shop.discounts.calls import normalise_code
+from cartnet.shop.pricing.calls import QuoteArgs
 from cartnet.shop.pricing.results import Choice
-
-if TYPE_CHECKING:
-    from cartnet.shop.pricing.calls import QuoteArgs
 
 
 def choice_from(args: QuoteArgs, payment_method: str | None = None) -> Choice:

@@ -1,7 +1,5 @@
 """Log commands for the shop's currency."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 

@@ -1,27 +1,21 @@
 """Records the shop's currency in a group's log."""
 
-from __future__ import annotations
+from collections.abc import Awaitable, Callable
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.currencies import Currency
 from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.objects.store import Store
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
 from cartnet.shop.settings import rules as settings
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.objects.store import Store
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
-
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.shop_currency import ShopCurrency
 
 _EXAMPLE_PRICE: Final = 1250
 

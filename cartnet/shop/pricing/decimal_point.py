@@ -3,9 +3,8 @@
 Amounts are stored in minor units, so other decimals would turn CHF 12.50 into JPY 1250.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Mapping
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -14,6 +13,9 @@ from cartnet.base import versions
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
+from cartnet.config.shop import ShopConfig
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
@@ -23,13 +25,6 @@ from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.model import Settings, settings_from_file
 from cartnet.shop.settings.sample import SAMPLE_SETTINGS
 from cartnet.shop.settings.upgrade import to_json_values
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.config.shop import ShopConfig
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
 
 _ITEMS_READ_MAX: Final = 500
 """A catalogue of this size holds more than the demo items and the samples."""

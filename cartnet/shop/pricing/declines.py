@@ -1,19 +1,15 @@
 """The reasons why a cart cannot be sold with the customer's choices."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Final, Literal
+from typing import Annotated, Final, Literal
 
 import msgspec
 
 from cartnet.base import versions
+from cartnet.base.errors import Code
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.carts.texts import PROBLEM_MESSAGES, TextProblem
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from cartnet.base.errors import Code
-    from cartnet.replication.objects.commands import CommandRejected
 
 _FirstReason = Literal[
     "address_missing",

@@ -4,19 +4,14 @@ A quote and the inventory's state machine both calculate it. Replicas on differe
 releases must agree, so its input may change only behind a gate.
 """
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from hashlib import sha256
-from typing import TYPE_CHECKING
 
 import msgspec
 
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.pricing.results import Breakdown, ShippingOption
-    from cartnet.shop.settings.entries import PaymentMethod
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.pricing.results import Breakdown, ShippingOption
+from cartnet.shop.settings.entries import PaymentMethod
 
 
 def digest_quote(

@@ -4,15 +4,10 @@
 say "about" or "usually", because German courts have rejected vague delivery times.
 """
 
-from __future__ import annotations
-
 from datetime import date
-from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import format_date, ngettext
-
-if TYPE_CHECKING:
-    from cartnet.shop.pricing.results import ShippingOption
+from cartnet.shop.pricing.results import ShippingOption
 
 
 def describe_delivery_time(

@@ -5,36 +5,32 @@ sends the shipping and tax settings from its own configuration file. A quote and
 checkout therefore agree even if the hosts' configuration files differ.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.config.shop import Terms
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.addresses.calls import AddressArgs
 from cartnet.shop.addresses.countries import valid_postcode
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.catalogue.tables import CatalogueRow, ItemRow, SalesRow
+from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.pricing import calls
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.order_prices import flat_settings, quote_cart
+from cartnet.shop.pricing.results import Choice, Quote
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.tables import SettingsRow
 from cartnet.shop.tax_table.tables import TaxTableRow
-
-if TYPE_CHECKING:
-    from cartnet.config.shop import Terms
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.addresses.calls import AddressArgs
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.discounts.guess_limit import GuessLimit
-    from cartnet.shop.pricing.results import Choice, Quote
 
 _TERMS: Final = (SettingsRow, 1), (CatalogueRow, 1), (SalesRow, 1), (TaxTableRow, 1)
 """The rows that a quote reads besides its items."""

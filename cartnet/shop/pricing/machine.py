@@ -1,7 +1,5 @@
 """The part of the state machines that records the shop's currency."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.tables import Tables

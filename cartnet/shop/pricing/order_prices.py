@@ -1,9 +1,8 @@
 """Prices a cart in the inventory's state machine, for a quote or for a checkout."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -13,9 +12,11 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.details import TextField
 from cartnet.shop.catalogue.fields import line_name
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.selection import EVERYTHING
 from cartnet.shop.machines import old_rules
@@ -23,25 +24,18 @@ from cartnet.shop.pricing import pickup_rates, vat_area
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.delivery_digest import digest_quote
 from cartnet.shop.pricing.quote import Prices, quote
-from cartnet.shop.pricing.results import Breakdown, Quote, QuotedLine
+from cartnet.shop.pricing.results import Breakdown, Choice, Quote, QuotedLine
 from cartnet.shop.pricing.tax import (
     LocalRates,
     find_fallback,
     follows_vat_area,
     home_of,
 )
+from cartnet.shop.pricing.vat_area import VatPlace
+from cartnet.shop.settings.entries import PaymentMethod
 from cartnet.shop.settings.model import Settings, depends_on_region
 from cartnet.shop.tax_table import lookup as tax_table
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.pricing.results import Choice
-    from cartnet.shop.pricing.vat_area import VatPlace
-    from cartnet.shop.settings.entries import PaymentMethod
-    from cartnet.shop.tax_table.results import PlaceRates
+from cartnet.shop.tax_table.results import PlaceRates
 
 _DAY_SECONDS: Final = 24 * 3600
 

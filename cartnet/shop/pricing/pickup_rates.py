@@ -4,23 +4,18 @@ A shop that offers only pickups accepts a checkout without an address, so a cart
 must use these rates. The settings feed carries them to the processes that price carts.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
 import msgspec
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.pricing.quote import NO_CHOICE
+from cartnet.shop.pricing.results import Choice
 from cartnet.shop.pricing.shipping import wants_pickup
 from cartnet.shop.pricing.tax import home_of
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.tax_table import lookup as tax_table
 from cartnet.shop.tax_table.results import PlaceRates
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.pricing.results import Choice
-    from cartnet.shop.settings.model import Settings
 
 
 def look_up(tables: Tables, settings: Settings, choice: Choice) -> PlaceRates | None:

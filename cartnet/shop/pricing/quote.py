@@ -8,14 +8,14 @@ releases must get the same result for the same log entry, so a rule changes only
 the inventory group's format version.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
+from collections.abc import Sequence
+from typing import Final, NamedTuple, Protocol
 
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.arithmetic import percent_of, spread
+from cartnet.shop.discounts.results import Discount
 from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.results import Charge, Choice, StaffDiscount, Tax
@@ -34,16 +34,9 @@ from cartnet.shop.pricing.tax import (
     has_regional_rate,
     home_of,
 )
-from cartnet.shop.pricing.vat_area import NORTHERN_IRELAND
-from cartnet.shop.settings.model import depends_on_region
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.discounts.results import Discount
-    from cartnet.shop.pricing.vat_area import VatPlace
-    from cartnet.shop.settings.model import Settings
-    from cartnet.shop.tax_table.results import PlaceRates
+from cartnet.shop.pricing.vat_area import NORTHERN_IRELAND, VatPlace
+from cartnet.shop.settings.model import Settings, depends_on_region
+from cartnet.shop.tax_table.results import PlaceRates
 
 NO_CHOICE: Final = Choice()
 

@@ -1,7 +1,5 @@
 """The inputs and results of the price calculation. Amounts are in minor units."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,28 +1,21 @@
 """A balancer's routes for carts and quotes."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
+from twisted.internet.interfaces import IReactorTime
 
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.carts import calls as carts
+from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.carts.texts import TextLimits
+from cartnet.shop.catalogue.cache_tracker import ItemTracker
+from cartnet.shop.catalogue.results import Item
+from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.pricing import calls
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.carts.results import PricedCart
-    from cartnet.shop.catalogue.cache_tracker import ItemTracker
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.discounts.guess_limit import GuessLimit
-    from cartnet.shop.pricing.cart_pricer import CartPricer
-    from cartnet.shop.routing.routes import Routes
+from cartnet.shop.pricing.cart_pricer import CartPricer
+from cartnet.shop.routing.routes import Routes
 
 
 class PricingRoutes:

@@ -5,18 +5,12 @@ group records the currency in order to notice a change. A shard records it for o
 from before format version 7, which store no currency of their own.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
 from cartnet.base.currencies import Currency
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.pricing.commands import RecordCurrency
 from cartnet.shop.pricing.tables import CurrencyRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.pricing.commands import RecordCurrency
 
 
 def record(tables: Tables, command: RecordCurrency) -> None:

@@ -1,30 +1,23 @@
 """Finds the shipping methods that can carry a cart, and chooses one."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
+from cartnet.shop.discounts.results import Discount
 from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing.declines import Declined
-from cartnet.shop.pricing.results import ShippingOption
+from cartnet.shop.pricing.results import Choice, ShippingOption, StaffChoice
 from cartnet.shop.pricing.shipping_rules import (
+    Lines,
     fits_classes,
     fits_weight,
     longest_lead_days,
     surcharge_for,
 )
-from cartnet.shop.settings.entries import OTHER_COUNTRIES
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.discounts.results import Discount
-    from cartnet.shop.pricing.results import Choice, StaffChoice
-    from cartnet.shop.pricing.shipping_rules import Lines
-    from cartnet.shop.settings.entries import ShippingMethod
-    from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.entries import OTHER_COUNTRIES, ShippingMethod
+from cartnet.shop.settings.model import Settings
 
 HANDED_OVER: Final = "handed over"
 """The shipping option of goods that staff handed over. No method's id has a space."""

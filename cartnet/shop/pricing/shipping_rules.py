@@ -4,13 +4,10 @@ Lines that need no shipping are ignored. ``web_console/js/lib/shipping_rules.js`
 the same rules, for the notes below prices.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Protocol
+from typing import Protocol
 
-if TYPE_CHECKING:
-    from cartnet.shop.settings.entries import ShippingMethod
+from cartnet.shop.settings.entries import ShippingMethod
 
 
 class ShippedItem(Protocol):

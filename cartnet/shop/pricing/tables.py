@@ -1,7 +1,5 @@
 """Tables for the shop's currency."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

@@ -1,9 +1,8 @@
 """Finds the tax rates of a place, and calculates the tax on an order's charges."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from copy import copy
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from cartnet.base.arithmetic import (
     normalise_percent,
@@ -16,13 +15,8 @@ from cartnet.shop.machines import old_rules
 from cartnet.shop.pricing import vat_area
 from cartnet.shop.pricing.results import Charge, Tax
 from cartnet.shop.settings.entries import STANDARD_CLASS
-from cartnet.shop.settings.model import NO_TAX, TAX_LIKE_GOODS
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.settings.model import Settings
-    from cartnet.shop.tax_table.results import PlaceRates
+from cartnet.shop.settings.model import NO_TAX, TAX_LIKE_GOODS, Settings
+from cartnet.shop.tax_table.results import PlaceRates
 
 
 class LocalRates:

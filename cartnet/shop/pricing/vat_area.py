@@ -3,8 +3,6 @@
 State machines use these tables for the shop's own address, so a change needs a gate.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The internal calls of the product index, with their arguments and responses."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 import msgspec

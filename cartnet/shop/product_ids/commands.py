@@ -1,7 +1,5 @@
 """The log commands of the product index."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.commands import Command

@@ -1,7 +1,5 @@
 """Serves the calls of the product index in the inventory group."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from cartnet.replication.objects.group import version

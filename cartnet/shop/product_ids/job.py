@@ -1,7 +1,5 @@
 """Keeps the product index up to date, from an app's first read until no app is left."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Final, override
 

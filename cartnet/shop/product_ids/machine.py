@@ -1,7 +1,5 @@
 """The product index's part of the inventory's state machine."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from hashlib import sha256

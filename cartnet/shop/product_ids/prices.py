@@ -3,8 +3,6 @@
 The catalogue's own history cannot serve: it keeps only the lowest prices to pay.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 import msgspec

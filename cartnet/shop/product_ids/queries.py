@@ -1,7 +1,5 @@
 """Looks up the ids of items, and lists products and categories."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

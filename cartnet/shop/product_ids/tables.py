@@ -1,7 +1,5 @@
 """The tables of the product index."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 import msgspec

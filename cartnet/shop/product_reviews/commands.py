@@ -1,7 +1,5 @@
 """Log commands for product reviews."""
 
-from __future__ import annotations
-
 from hashlib import sha256
 from typing import Any, override
 

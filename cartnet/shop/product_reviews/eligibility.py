@@ -1,13 +1,10 @@
 """The rules for which orders may review their products, and which of them."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import Order
 
 REFUSALS: Final = {
     "not_shipped": "You can review this order's products once it has been shipped.",

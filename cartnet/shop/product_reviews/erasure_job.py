@@ -1,11 +1,10 @@
 """The background job that erases the reviews of erased customers."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.product_reviews.calls import (
     FIND_ANONYMISED_ORDERS,
@@ -13,9 +12,6 @@ from cartnet.shop.product_reviews.calls import (
 )
 from cartnet.shop.product_reviews.commands import EraseOrderReviews
 from cartnet.shop.product_reviews.queries import list_reviewing_orders
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
 
 PASS_SECONDS: Final = 3_000.0
 """The longest pause between two passes."""

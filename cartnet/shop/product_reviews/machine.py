@@ -1,7 +1,5 @@
 """The product reviews' part of the inventory's state machine."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.shop.machines.machine import Part

@@ -1,11 +1,9 @@
 """Finds the items whose reviews count for a product."""
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
 
-from cartnet.replication.objects.tables import among
+from cartnet.replication.objects.tables import Tables, among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.split_ids import (
     find_long_id_range,
@@ -20,11 +18,6 @@ from cartnet.shop.catalogue.succession import (
 )
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews.tables import ItemRatingRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 
 def name_of(item: ItemRow) -> str:

@@ -1,18 +1,17 @@
 """Reads product reviews and ratings from the inventory's tables."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
+from collections.abc import Collection, Sequence
 from hashlib import sha256
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
 
 import msgspec
 from msgspec.structs import asdict
 
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.tables import among
+from cartnet.replication.objects.tables import Tables, among
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.succession import product_of
 from cartnet.shop.catalogue.tables import ItemRow
@@ -35,11 +34,6 @@ from cartnet.shop.product_reviews.results import (
     StaffProductReview,
 )
 from cartnet.shop.product_reviews.tables import NOT_ERASED, ProductReviewRow
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 REVIEWS_PER_PAGE: Final = 10
 STAFF_REVIEWS_PER_PAGE: Final = 20

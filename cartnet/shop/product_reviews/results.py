@@ -1,7 +1,5 @@
 """Product reviews and ratings as the API returns them."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

@@ -1,17 +1,18 @@
 """A balancer's routes for product reviews."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, ViewOrderArgs
 from cartnet.shop.orders.other_shards import read_own_order
+from cartnet.shop.orders.results import Order
 from cartnet.shop.product_reviews import calls
 from cartnet.shop.product_reviews.eligibility import (
     REFUSALS,
@@ -24,13 +25,8 @@ from cartnet.shop.product_reviews.results import (
     OrderedProducts,
     OwnProductReview,
 )
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 
 
 class ProductReviewRoutes:

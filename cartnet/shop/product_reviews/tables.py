@@ -1,7 +1,5 @@
 """Tables for product reviews."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -1,24 +1,20 @@
 """The calls with which an upload finds its products, is stored, and is undone."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Final, Literal
+from typing import Annotated, Final, Literal
 
 import msgspec
 from msgspec import Meta
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import ItemId, ItemName
 from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.product_reviews import upload_rules
 from cartnet.shop.product_reviews.calls import Rating, ReviewName, ReviewText
 from cartnet.shop.product_reviews.products import name_of
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.tables import ItemRow
 
 UPLOADED_TEXT_CHARACTERS_MAX: Final = 5_000
 """The longest text of an uploaded review, with its title."""

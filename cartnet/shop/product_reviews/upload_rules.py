@@ -1,7 +1,5 @@
 """Stores and removes the reviews that are uploaded from the previous shop."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -4,21 +4,16 @@ The inventory stores only the old and the new path of each renaming. The former 
 subcategories are derived from the present ones.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from cartnet.base.categories import parse_category_url, path_and_ancestors
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.tables import RenamedCategoryRow
 from cartnet.shop.redirects.results import CategoryHistory
 from cartnet.shop.redirects.tables import RedirectRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 FORMER_CATEGORIES_MAX: Final = 1_000
 """The most former categories among which an old category's address is looked up."""

@@ -1,22 +1,18 @@
 """The inventory group's handlers for changes to redirects."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.redirects import calls
 from cartnet.shop.redirects.commands import PutRedirects, RemoveRedirect
 from cartnet.shop.redirects.paths import digest_of
 from cartnet.shop.redirects.results import RedirectTotal, StoredRedirects
 from cartnet.shop.redirects.targets import find_dead_ends
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class RedirectHandlers:

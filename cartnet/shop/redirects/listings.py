@@ -18,8 +18,6 @@ for them:
 These addresses keep working after you rename or merge the category.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable

@@ -5,13 +5,12 @@ instead of reporting "not found", because search engines would remember that 404
 response.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base import categories, versions
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, version
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import succession, view
 from cartnet.shop.catalogue.renaming.renames import Rename
 from cartnet.shop.catalogue.tables import ItemRow, RenamedCategoryRow
@@ -24,9 +23,6 @@ from cartnet.shop.redirects.paths import (
 from cartnet.shop.redirects.results import RedirectFingerprints, RedirectTarget
 from cartnet.shop.redirects.rules import UNKNOWN, summary
 from cartnet.shop.redirects.tables import RedirectRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 REDIRECT_CHAIN_MAX: Final = 10
 """The most redirects that may follow one another. A longer chain, such as a loop, is

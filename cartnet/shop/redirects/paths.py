@@ -23,8 +23,6 @@ the last four forms.
 Magento's ``/SLUG.html`` and BigCommerce's ``/SLUG/`` do need rows.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from hashlib import sha256

@@ -1,7 +1,5 @@
 """API responses for redirects."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -6,14 +6,15 @@ the inventory group about an address only if the address matches a fingerprint o
 contains a product's handle, an item's id or a category.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet.base.categories import parse_category_url
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.redirects import calls
@@ -23,13 +24,8 @@ from cartnet.shop.redirects.lookup import FINGERPRINT_DIGITS
 from cartnet.shop.redirects.paths import handles_in, item_id_in, matching_digests
 from cartnet.shop.redirects.results import FormerCategories
 from cartnet.shop.redirects.rules import UNKNOWN
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.search.calls import list_categories
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
 
 REDIRECT_DELAY_SECONDS_MAX: Final = 1.0
 """A new redirect may take this long to work on the other web servers."""

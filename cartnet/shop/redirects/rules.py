@@ -1,17 +1,13 @@
 """Reads and changes redirects in the inventory's state machine."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.redirects.commands import PutRedirects
 from cartnet.shop.redirects.results import Redirect, RedirectList
 from cartnet.shop.redirects.tables import RedirectRow, RedirectSummaryRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.redirects.commands import PutRedirects
 
 REDIRECTS_MAX: Final = 100_000
 """The most redirects that a shop stores. Old addresses that lead to an item by its

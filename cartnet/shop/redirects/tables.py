@@ -1,7 +1,5 @@
 """Tables for redirects."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

@@ -1,11 +1,11 @@
 """Checks whether the products and pages to which redirects lead exist."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 from urllib.parse import unquote
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import view
 from cartnet.shop.pages.tables import PageRow
 from cartnet.shop.redirects.lookup import find_item, find_other_variant, find_row
@@ -16,11 +16,6 @@ from cartnet.shop.redirects.paths import (
     path_of,
 )
 from cartnet.shop.redirects.tables import RedirectRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 _ITEM_OR_PAGE: Final = re.compile("/(items|pages)/([^/]+)")
 

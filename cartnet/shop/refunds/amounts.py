@@ -10,22 +10,17 @@ returned goods. Later refunds leave it alone, unless an extra amount exceeds all
 other money.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Mapping, Sequence
 from operator import sub
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from cartnet.base.arithmetic import divide, spread
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.results import Breakdown, Charge, Tax
 from cartnet.shop.refunds.results import Credit, RefundedLine
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.shop.orders.tables import OrderRow
 
 
 class SoldLine(NamedTuple):

@@ -1,7 +1,5 @@
 """API calls and their arguments for refunds and disputes."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 from msgspec import Meta

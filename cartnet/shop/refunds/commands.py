@@ -1,7 +1,5 @@
 """Log commands for refunds and disputes."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, override
 
 from cartnet.base import versions

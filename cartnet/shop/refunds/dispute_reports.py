@@ -7,31 +7,23 @@ is still owed is then sent to Stripe. If Stripe has already refused it, it gets 
 status ``due`` instead, which means that staff must pay it.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.events import record
-from cartnet.shop.orders.tables import PaymentRow
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds.amounts import split_credit
+from cartnet.shop.refunds.commands import UpdateDispute
 from cartnet.shop.refunds.failures import (
     DISPUTE_ENDED,
     DISPUTE_LOST,
     DISPUTED,
     is_dispute,
 )
-from cartnet.shop.refunds.tables import DisputeRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
-    from cartnet.shop.refunds.commands import UpdateDispute
-    from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.refunds.tables import DisputeRow, RefundRow
 
 
 def apply(

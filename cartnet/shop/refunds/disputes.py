@@ -4,23 +4,16 @@ A dispute can make the customer's bank return the payment. The shop must not ref
 money again, or tell staff to refund it (guarantee P7).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.orders.results import Change, Order
 from cartnet.shop.refunds.failures import is_dispute, is_indeterminate
-from cartnet.shop.refunds.results import Dispute
-from cartnet.shop.refunds.tables import DisputeRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Change, Order
-    from cartnet.shop.refunds.results import Refund
-    from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.refunds.results import Dispute, Refund
+from cartnet.shop.refunds.tables import DisputeRow, RefundRow
 
 type AnyDisputes = Sequence[Dispute] | Sequence[DisputeRow]
 type AnyRefunds = Sequence[Refund] | Sequence[RefundRow]

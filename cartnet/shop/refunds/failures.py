@@ -4,8 +4,6 @@ A failure is stored as text that begins with Stripe's code, if there is one. Sta
 machines use these functions, so their results must not change within a format version.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 DISPUTE_CODES: Final = (

@@ -1,26 +1,21 @@
 """Reads an order's refunds, as they are now or as they were at one of its events."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 from msgspec.structs import asdict, replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
+from cartnet.shop.orders.results import Change
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds.amounts import Refundable
 from cartnet.shop.refunds.failures import NOT_OWED, is_dispute
 from cartnet.shop.refunds.results import Credit, Refund
 from cartnet.shop.refunds.tables import RefundRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Change
-    from cartnet.shop.orders.tables import OrderRow, PaymentRow
 
 CANCELLATION: Final = "cancellation"
 """The id of the full refund that staff owe after a paid order is cancelled.

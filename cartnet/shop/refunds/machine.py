@@ -1,7 +1,5 @@
 """The part of a shard's state machine that updates refunds and disputes."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.machine import CommandResult

@@ -6,13 +6,12 @@ is promised at once if the successor already has it. The move needs a command of
 own, because a PostgreSQL transaction records only one order event.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import changes, record
 from cartnet.shop.orders.responses import decode_entry
@@ -20,9 +19,6 @@ from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.refunds.commands import MovePayment
 from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.refunds.rules import STRIPE
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 ALREADY_MOVED: Final = stored_rejection(
     "conflict",

@@ -9,9 +9,7 @@
 See :mod:`cartnet.shop.checkout.stock_corrections`.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
@@ -20,6 +18,7 @@ from cartnet.shop.checkout import messages
 from cartnet.shop.checkout.commands import FinishRestock
 from cartnet.shop.checkout.stock_corrections import (
     Withdrawal,
+    WorkingCopy,
     allocation_of,
     code_of,
     describe,
@@ -41,11 +40,6 @@ from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow
 from cartnet.shop.refunds import history, restocks
 from cartnet.shop.refunds.rules import cancels_by_refund
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.checkout.stock_corrections import WorkingCopy
 
 
 def repeat_lost_restocks(

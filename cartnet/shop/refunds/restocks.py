@@ -5,25 +5,20 @@ would be wrong, the shard stores a :class:`ReturnPlan`. It also stores one whene
 somebody cancels an order, so that a restore knows what the inventory should have done.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders.tables import HoldRow, OrderRow
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.tables import RefundRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.tables import Tables
 
 
 class ReturnPlan(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -1,7 +1,5 @@
 """Results and API responses for refunds and disputes."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

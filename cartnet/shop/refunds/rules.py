@@ -5,38 +5,34 @@ most one order event, because on PostgreSQL a transaction can assign only one ev
 number.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders.commands import ConfirmRefund
 from cartnet.shop.orders.events import changes, record
 from cartnet.shop.orders.tables import PREORDER_HOLDER, OrderRow, PaymentRow
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import disputes, history
+from cartnet.shop.refunds.amounts import Refundable
+from cartnet.shop.refunds.commands import RefundOrder
 from cartnet.shop.refunds.failures import (
     KEY_SECONDS,
     NOT_OWED,
     is_dispute,
     is_indeterminate,
 )
+from cartnet.shop.refunds.restocks import ReturnPlan
+from cartnet.shop.refunds.results import Credit
 from cartnet.shop.refunds.tables import RefundRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.commands import ConfirmRefund
-    from cartnet.shop.refunds.amounts import Refundable
-    from cartnet.shop.refunds.commands import RefundOrder
-    from cartnet.shop.refunds.restocks import ReturnPlan
-    from cartnet.shop.refunds.results import Credit
 
 REFUNDS_MAX: Final = 20
 """The most refunds that staff can make for one order, apart from cancelling it."""

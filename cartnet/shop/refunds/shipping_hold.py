@@ -4,23 +4,17 @@ Such a refund can be pending for days, and may fail. It is therefore recorded, a
 cancels its order, only once it has succeeded.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import record
-from cartnet.shop.orders.tables import PaymentRow
+from cartnet.shop.orders.results import Change
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.refunds.rules import STRIPE
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Change
-    from cartnet.shop.orders.tables import OrderRow
 
 REFUNDING: Final = stored_rejection(
     "conflict",

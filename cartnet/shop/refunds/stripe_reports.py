@@ -9,21 +9,22 @@ staff are also not told to pay a failed refund if the payment is disputed, or wa
 test.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.fulfilment import cancel_refunded, plan_stripe_cancellation
-from cartnet.shop.orders.tables import PaymentRow
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds import rules as refunds
 from cartnet.shop.refunds.amounts import split_credit
+from cartnet.shop.refunds.commands import UpdateRefund
 from cartnet.shop.refunds.dispute_reports import hold_due_refunds
 from cartnet.shop.refunds.failures import (
     DISPUTE_LOST,
@@ -31,14 +32,7 @@ from cartnet.shop.refunds.failures import (
     is_dispute,
     is_indeterminate,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
-    from cartnet.shop.refunds.commands import UpdateRefund
-    from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.refunds.tables import RefundRow
 
 _STATUS_BY_OUTCOME: Final = {"pending": "pending", "succeeded": "done", "failed": "due"}
 

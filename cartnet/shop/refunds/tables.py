@@ -1,7 +1,5 @@
 """The tables of a shard's refunds and disputes."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

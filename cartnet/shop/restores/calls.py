@@ -1,7 +1,5 @@
 """API calls and their arguments for the review of a restore."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.group import rehearsal

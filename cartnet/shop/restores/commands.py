@@ -1,7 +1,5 @@
 """Log commands for the review of a restore. None needs an idempotency key."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow

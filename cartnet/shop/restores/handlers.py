@@ -1,24 +1,18 @@
 """The handlers of the internal calls about the review of a restore."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING
 
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.apps.machine import list_apps
 from cartnet.shop.accounts.staff_rules import list_staff, list_tokens
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import FollowRestoreReview
 from cartnet.shop.restores.results import Access, StoredRestoreReview
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.checkout.coordinator import Coordinator
 
 
 class RestoreReviewReader:

@@ -1,17 +1,13 @@
 """The background job that keeps the groups' reviews of a restore in step."""
 
-from __future__ import annotations
+from typing import override
 
-from typing import TYPE_CHECKING, override
-
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import ShardJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.restores import calls, rules
 from cartnet.shop.restores.commands import ReportRecovery
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
 
 
 class RestoreReviewJob(ShardJob):

@@ -1,9 +1,8 @@
 """Lists a shard's orders whose payment, shipment or refund a restore may have lost."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import due_dates
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, IS_OWED_ON_DELIVERY
@@ -11,9 +10,6 @@ from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds import history
 from cartnet.shop.restores import rules
 from cartnet.shop.restores.results import OrdersToReview, OrderToReview, ShardOrders
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 REVIEW_ORDERS_LISTED_MAX: Final = 500
 """The most orders in each list of the review of a restore. The newest come first."""

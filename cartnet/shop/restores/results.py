@@ -1,7 +1,5 @@
 """The responses about the review of a restore."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 import msgspec

@@ -1,11 +1,11 @@
 """A balancer's route for the review of a restore."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.restores import calls
 from cartnet.shop.restores.queries import REVIEW_ORDERS_LISTED_MAX
@@ -16,14 +16,8 @@ from cartnet.shop.restores.results import (
     ShardOrders,
     StoredRestoreReview,
 )
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
 
 
 class RestoreReviewRoutes:

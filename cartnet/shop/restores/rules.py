@@ -4,23 +4,19 @@ A review moves the payment deadlines, instead of ignoring them. An overdue order
 then still be paid.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import deadlines
 from cartnet.shop.orders.tables import HoldRow, OrderRow
 from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
 from cartnet.shop.payments.tables import PaymentSessionRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.restores.commands import FollowRestoreReview
+from cartnet.shop.restores.commands import FollowRestoreReview
 
 REVIEW_DAYS: Final = 7
 """After a restore, unpaid orders do not expire for this many days, unless staff finish

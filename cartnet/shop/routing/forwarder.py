@@ -1,28 +1,22 @@
 """Finds the group that issued a session, and forwards requests to groups."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Mapping
+from typing import Any, Final
 
 import msgspec
+from twisted.internet.defer import Deferred
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.shards.clients import ShardClients
+from cartnet.shop.shards.follower import ShardMap
 from cartnet.shop.shards.probe import ShardProbe
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.defer import Deferred
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.shards.follower import ShardMap
 
 KEY_BYTES: Final = 16
 

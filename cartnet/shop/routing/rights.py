@@ -1,12 +1,9 @@
 """Looks up a caller's identity and staff rights, for a balancer or the web server."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.identity import FIND_STAFF, GET_ACCOUNT, WHOAMI, StaffRights
 from cartnet.shop.api.sender import send
 from cartnet.shop.sessions.users import (
@@ -16,10 +13,7 @@ from cartnet.shop.sessions.users import (
     AccountIdentity,
     Right,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.shards.clients import ShardClients
+from cartnet.shop.shards.clients import ShardClients
 
 
 class CallerRights(msgspec.Struct):

@@ -1,28 +1,20 @@
 """The table of routes, by which a balancer or web server handles each public call."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
+from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.request_context import RequestContext, Response
-from cartnet.shop.routing.rights import RightsChecker
+from cartnet.shop.api.call import Access, AnyCall, Call, Destination
+from cartnet.shop.api.request_context import Handler, RequestContext, Response
+from cartnet.shop.routing.forwarder import Forwarder
+from cartnet.shop.routing.rights import CallerRights, RightsChecker
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.internet.defer import Deferred
-
-    from cartnet.shop.api.call import Access, AnyCall, Call, Destination
-    from cartnet.shop.api.request_context import Handler
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.routing.rights import CallerRights
 
 type PackerRoute[A] = Callable[[RequestContext[A], str], Awaitable[object]]
 """Handles a call for a packer, whose name is its second argument."""

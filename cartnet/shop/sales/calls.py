@@ -1,7 +1,5 @@
 """API calls and their arguments for dated sales."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, override
 
 from msgspec import Meta

@@ -1,14 +1,10 @@
 """Converts between a sale's three lists of exclusions and their dated, stored form."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from cartnet.shop.catalogue.sale_prices import DatedSale, Exclusion
 from cartnet.shop.discounts.selection import Selection
-
-if TYPE_CHECKING:
-    from cartnet.shop.sales.commands import PutSale
+from cartnet.shop.sales.commands import PutSale
 
 
 class _Change(NamedTuple):

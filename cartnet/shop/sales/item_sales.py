@@ -8,19 +8,15 @@ An item is opened by clearing its ``available_from``. Checkouts compare that tim
 their own, so they do not wait for this.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import fields, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.tables import ItemRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 STEP_ITEMS: Final = 100
 """The most sales that one log entry starts, sales that it ends, and items it opens."""

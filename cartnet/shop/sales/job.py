@@ -1,21 +1,17 @@
 """Makes the catalogue show each sale's start and end, and each item's opening."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.group import time_at, version
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.jobs.base import QueueJob
 from cartnet.shop.sales import item_sales, rules
 from cartnet.shop.sales.commands import AdvanceItemSales, AdvanceSales
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.tables import Tables
 
 POLL_SECONDS: Final = 0.5
 """The interval at which the leader looks for a sale that has started or ended."""

@@ -1,7 +1,5 @@
 """The dated sales' part of the inventory's state machine."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -1,25 +1,21 @@
 """Finds the items on which customers would see no reduction during a planned sale."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import asdict
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.catalogue import sale_prices, view
 from cartnet.shop.catalogue.fields import line_name
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.sales import calls, rules
 from cartnet.shop.sales.commands import PutSale
 from cartnet.shop.sales.results import SalePreview, UnreducedItem
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 PREVIEW_ITEMS_MAX: Final = 500
 """The most items of the catalogue that one call of ``preview_sale`` checks."""

@@ -1,7 +1,5 @@
 """API responses for dated sales."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.catalogue.sale_prices import SaleState

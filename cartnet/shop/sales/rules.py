@@ -3,10 +3,9 @@
 The past of a sale never changes, because prior prices are computed from it.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -15,6 +14,7 @@ from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import price_history, size
 from cartnet.shop.catalogue.sale_prices import (
     SALES_BYTES_MAX,
@@ -31,14 +31,9 @@ from cartnet.shop.discounts.selection import (
 from cartnet.shop.machines.content_versions import OUTDATED, compute_version
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.sales import exclusions
+from cartnet.shop.sales.commands import PutSale
 from cartnet.shop.sales.results import ListedSale, ListedSales
 from cartnet.shop.settings import rules as settings
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.sales.commands import PutSale
 
 SALES_MAX: Final = 100
 """The most sales that a shop keeps, including ended ones."""

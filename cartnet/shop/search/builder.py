@@ -5,26 +5,29 @@ that change after they were appended are listed in the file, and are updated las
 file is then as current as the index that it replaces.
 """
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects.group import group_id, original_id
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import sale_prices, view
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.catalogue.rules import to_response
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.search import bulk
-from cartnet.shop.search.schema import TEXT_VERSION, State, run_all, write_state
+from cartnet.shop.search.schema import (
+    TEXT_VERSION,
+    Draft,
+    Sql,
+    State,
+    Text,
+    run_all,
+    write_state,
+)
 from cartnet.shop.search.updates import update
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.search.schema import Draft, Sql, Text
 
 _STEPS_PER_SYNC: Final = 32
 """The number of steps between two syncs of the new index file.

@@ -7,12 +7,12 @@ items are only appended here, and the other tables and the SQL indexes are deriv
 them at the end, in sorted order. The tables ``bulk_*`` exist only until then.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping, Sequence
+from typing import Final
 
 from cartnet.base.categories import CATEGORY_SEPARATOR
-from cartnet.shop.search.schema import INDEXES, VISIBLE
+from cartnet.shop.catalogue.results import Item
+from cartnet.shop.search.schema import INDEXES, VISIBLE, Sql, State, Text
 from cartnet.shop.search.text import category_key, name_key
 from cartnet.shop.search.updates import (
     INSERT_ITEM,
@@ -24,12 +24,6 @@ from cartnet.shop.search.updates import (
     list_number,
     make_entry,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.search.schema import Sql, State, Text
 
 PREPARE: Final = (
     # For each item, the keys that its product gets if the item is chosen to represent

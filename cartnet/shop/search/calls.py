@@ -1,7 +1,5 @@
 """API calls and their arguments for search and listing."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from typing import Annotated, Final, Literal
 

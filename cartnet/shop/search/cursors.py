@@ -4,8 +4,6 @@ A cursor holds the sort key of the last result, so it is valid on every replica,
 late page costs no more than the first.
 """
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from typing import Annotated, Literal
 

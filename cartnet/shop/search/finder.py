@@ -5,15 +5,15 @@ search, so :meth:`_Finder._page` tries several, cheapest first. All give the sam
 results.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Sequence
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
 from cartnet.base.folded_text import fold_option
 from cartnet.shop.search import cursors, options
+from cartnet.shop.search.calls import FindItemsArgs
 from cartnet.shop.search.cursors import Cursor
 from cartnet.shop.search.group_details import GroupDetails
 from cartnet.shop.search.hits import Hit, Hits
@@ -23,15 +23,10 @@ from cartnet.shop.search.schema import (
     IN_STOCK,
     STOCK_MATTERS,
     VISIBLE,
+    Sql,
 )
 from cartnet.shop.search.text import name_key
 from cartnet.shop.search.updates import group_key, list_number
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.search.calls import FindItemsArgs
-    from cartnet.shop.search.schema import Sql
 
 RESULTS_COUNTED_MAX: Final = 1_000
 """The number of search results at which counting stops."""

@@ -10,29 +10,22 @@ spelt-out umlauts are tried first. Next come one typo in a word without digits, 
 words written as one. Last, one word is dropped, but never a number or a negation.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
 from cartnet.base.folded_text import fold
 from cartnet.shop.search import finder
+from cartnet.shop.search.calls import FindItemsArgs
+from cartnet.shop.search.hits import Hits
 from cartnet.shop.search.languages import NEGATIONS, Language
 from cartnet.shop.search.patterns import Pattern, Position
 from cartnet.shop.search.readings import Reading, Word, split_words
-from cartnet.shop.search.samples import has_match, take_sample
-from cartnet.shop.search.schema import VISIBLE
+from cartnet.shop.search.samples import Sample, has_match, take_sample
+from cartnet.shop.search.schema import VISIBLE, Sql
 from cartnet.shop.search.text import find_spelling, search_words
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.search.calls import FindItemsArgs
-    from cartnet.shop.search.hits import Hits
-    from cartnet.shop.search.samples import Sample
-    from cartnet.shop.search.schema import Sql
 
 FORGIVEN_WORDS_MAX: Final = 8
 """The most words of a text that a forgiving search rewrites, apart from stop words."""

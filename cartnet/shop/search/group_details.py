@@ -1,20 +1,15 @@
 """Describes the variants of the products on a page of search results."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from itertools import groupby
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.shop.search import options
+from cartnet.shop.search.calls import FindItemsArgs
+from cartnet.shop.search.hits import Hit
 from cartnet.shop.search.schema import VISIBLE
 from cartnet.shop.search.updates import group_key, group_name_key
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.shop.search.calls import FindItemsArgs
-    from cartnet.shop.search.hits import Hit
 
 VARIANT_IDS_MAX: Final = 100
 """The most variants of a product whose ids a search result lists."""

@@ -1,10 +1,9 @@
 """The inventory group's handlers for search and listing. Any replica can serve them."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import partial
 from itertools import chain
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -14,14 +13,18 @@ from cartnet.base.categories import category_path
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.base.timeouts import IterativeSemaphore
-from cartnet.shop.api.dispatcher import Listener
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher, Listener
 from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.catalogue import sale_prices, succession, view
 from cartnet.shop.catalogue.page_revision import AtRevision
 from cartnet.shop.catalogue.renaming.renames import former_path
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search import calls, finder, listings
 from cartnet.shop.search.forgiving import search, search_plainly
+from cartnet.shop.search.hits import Hit, Hits
 from cartnet.shop.search.indexer import Indexer
 from cartnet.shop.search.option_cache import OptionCache
 from cartnet.shop.search.options import FoundOptions, suggest_aliases
@@ -33,18 +36,9 @@ from cartnet.shop.search.results import (
     StockSummary,
     SuggestedAliases,
 )
+from cartnet.shop.search.schema import Index, Sql
 from cartnet.shop.search.updates import group_key, searched_text
 from cartnet.shop.settings.option_aliases import resolve_aliases
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.search.hits import Hit, Hits
-    from cartnet.shop.search.schema import Index, Sql
 
 SEARCHES_RUNNING_MAX: Final = 4
 """The most searches that run at once on one search index."""

@@ -1,7 +1,5 @@
 """The results of a search in the index, before their items are read."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

@@ -10,43 +10,38 @@ items, a new index is built in bulk instead. Meanwhile the old index suspends it
 and only applies new changes.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import describe_exception
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.group import original_id
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import sale_prices, size, view
 from cartnet.shop.catalogue.handlers import require_initialised
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.catalogue.rules import to_response
 from cartnet.shop.search.builder import Builder, read_changes
 from cartnet.shop.search.schema import (
     TEXT_VERSION,
     DiskFull,
+    Index,
     IndexDamaged,
+    Sql,
     State,
     read_state,
     write_state,
 )
 from cartnet.shop.search.updates import update
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.search.schema import Index, Sql
 
 INDEX_DELAY_SECONDS: Final = 1.0
 """How long changes are collected before indexing, unless a search needs them sooner."""

@@ -1,7 +1,5 @@
 """The stop words and word endings of the shop's language."""
 
-from __future__ import annotations
-
 import unicodedata
 from collections.abc import Callable
 from typing import Final

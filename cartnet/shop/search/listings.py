@@ -1,20 +1,14 @@
 """Reads the categories, the stock summary and the sitemap's ids from the index."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
 from cartnet.shop.search import finder
-from cartnet.shop.search.calls import FindItemsArgs
+from cartnet.shop.search.calls import FindItemsArgs, ListCategoriesArgs, ListItemIdsArgs
 from cartnet.shop.search.results import Categories, Category, ItemIdPage, StockSummary
-from cartnet.shop.search.schema import STOCK_MATTERS, VISIBLE, read_state
+from cartnet.shop.search.schema import STOCK_MATTERS, VISIBLE, Sql, read_state
 from cartnet.shop.search.text import category_key
 from cartnet.shop.search.updates import id_hash
-
-if TYPE_CHECKING:
-    from cartnet.shop.search.calls import ListCategoriesArgs, ListItemIdsArgs
-    from cartnet.shop.search.schema import Sql
 
 LOWEST_ITEMS_MAX: Final = 20
 """The most items that the stock summary lists."""

@@ -4,20 +4,14 @@ Collecting a list's options costs more than finding a page of it, and they are t
 for all its pages, sort orders and filters.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
-from typing import TYPE_CHECKING, Final
+from collections.abc import Hashable
+from typing import Final
 
 from cartnet.shop.search import finder
 from cartnet.shop.search.calls import FindItemsArgs
-from cartnet.shop.search.schema import read_state
-
-if TYPE_CHECKING:
-    from collections.abc import Hashable
-
-    from cartnet.shop.search.options import FoundOptions
-    from cartnet.shop.search.schema import Sql
+from cartnet.shop.search.options import FoundOptions
+from cartnet.shop.search.schema import Sql, read_state
 
 _LISTS_MAX: Final = 200
 

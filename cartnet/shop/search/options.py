@@ -5,12 +5,11 @@ filters compare. The column ``option_labels`` keeps the original spelling, as JS
 An item's ``filter_values`` add further lines, so one name can have several values.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from heapq import nsmallest
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -18,16 +17,11 @@ from cartnet.base.folded_text import FOLDED_OPTION_CHARACTERS, fold_option
 from cartnet.base.spellings import filter_name, find_name_spellings, find_spellings
 from cartnet.shop.search.patterns import split_at_boundaries
 from cartnet.shop.search.results import OptionValues
-from cartnet.shop.search.schema import Text
+from cartnet.shop.search.schema import Sql, Text
 from cartnet.shop.search.size_order import SizeOrder
 from cartnet.shop.search.text import is_size
 from cartnet.shop.settings.entries import OptionAlias
 from cartnet.shop.settings.option_aliases import resolve_aliases
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping, Sequence
-
-    from cartnet.shop.search.schema import Sql
 
 OPTION_VARIANTS_MAX: Final = 20_000
 """The most variants whose options a search collects for ``option_values``."""

@@ -1,7 +1,5 @@
 """Patterns for words, which Python, SQLite and PostgreSQL all match in the same way."""
 
-from __future__ import annotations
-
 import re
 from enum import Enum, auto
 from typing import Final, NamedTuple

@@ -1,19 +1,14 @@
 """The relevance classes of search results, and the SQL conditions on an item's text."""
 
-from __future__ import annotations
-
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base.folded_text import fold
 from cartnet.shop.search.languages import Language
 from cartnet.shop.search.patterns import BOUNDARY, split_at_boundaries, word_expression
-from cartnet.shop.search.schema import Text
+from cartnet.shop.search.schema import Sql, Text
 from cartnet.shop.search.text import search_words
-
-if TYPE_CHECKING:
-    from cartnet.shop.search.calls import FindItemsArgs
-    from cartnet.shop.search.schema import Sql
+lazy from cartnet.shop.search.calls import FindItemsArgs
 
 
 class Rank(IntEnum):

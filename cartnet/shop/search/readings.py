@@ -4,20 +4,15 @@ The shorter a guess is, the more words it fits by chance. So short guesses must 
 whole word, or a word in an item's names.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
+from collections.abc import Iterator
 from itertools import groupby
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.base.folded_text import fold
+from cartnet.shop.search.languages import Language
 from cartnet.shop.search.patterns import Pattern, Position
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.search.languages import Language
 
 CORRECTED_WORD_CHARACTERS_MAX: Final = 24
 """The longest search word that is checked for a typing error, or split in two."""

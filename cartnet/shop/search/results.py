@@ -1,7 +1,5 @@
 """API responses for search and listing."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.catalogue.results import Item

@@ -1,18 +1,14 @@
 """A balancer's routes for search and listing."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.catalogue.page_revision import PageCaller
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.search import calls
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 
 class SearchRoutes:

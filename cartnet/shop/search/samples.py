@@ -7,18 +7,12 @@ A sample depends only on the catalogue, so it is the same on every replica and e
 In the SQL, ``i`` is an item and ``t`` is that item's text.
 """
 
-from __future__ import annotations
+from collections.abc import Sequence
+from typing import Any, Final, NamedTuple
 
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
-
-from cartnet.shop.search.schema import VISIBLE, Text
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.search.patterns import Pattern
-    from cartnet.shop.search.readings import Reading
-    from cartnet.shop.search.schema import Sql
+from cartnet.shop.search.patterns import Pattern
+from cartnet.shop.search.readings import Reading
+from cartnet.shop.search.schema import VISIBLE, Sql, Text
 
 _SAMPLE_ITEMS_MAX: Final = 30
 

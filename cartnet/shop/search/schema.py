@@ -1,17 +1,12 @@
 """The search index's tables, and its interfaces to SQLite and PostgreSQL."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from typing import Any, Final, Protocol
 
 import msgspec
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
 
 LAYOUT: Final = 2
 """The version of the index's tables.

@@ -6,18 +6,14 @@ in an index that two releases can share, and it sees one value at a time, althou
 its neighbours tell whether "6M" is an age.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Collection, Iterable
 from math import gcd
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.spellings import MONTH_WORDS, YEAR_WORDS, fold_fractions
 from cartnet.shop.search.text import is_size as is_plain_size
 from cartnet.shop.search.text import option_key
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterable
 
 _NUMBER: Final = r"[0-9]{1,2}(?:[.,][0-9]+)?"
 _AGE: Final = re.compile(

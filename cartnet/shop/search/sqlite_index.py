@@ -6,17 +6,18 @@ three characters of each word, each whole word, and each category that contains 
 item.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from functools import cached_property, lru_cache, partial
 from operator import add
-from typing import TYPE_CHECKING, Any, Final
+from pathlib import Path
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred, DeferredList, succeed
 
+from cartnet.base.environment import Disk, Worker
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe
 from cartnet.shop.search.patterns import split_at_boundaries
@@ -26,19 +27,13 @@ from cartnet.shop.search.schema import (
     UPGRADES,
     DiskFull,
     IndexDamaged,
+    Sql,
+    Text,
     read_state,
     run_all,
     too_much_work,
 )
 from cartnet.shop.search.updates import containing_paths, list_number
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
-    from pathlib import Path
-
-    from cartnet.base.environment import Disk, Worker
-    from cartnet.shop.search.schema import Sql, Text
-
 
 _SUFFIX: Final = ".search.db"
 

@@ -4,8 +4,6 @@ Sort keys are strings that sort correctly by their bytes, so that SQLite and Pos
 sort alike, whatever their locale.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

@@ -1,10 +1,9 @@
 """Writes items to the search index, changing only the rows that differ."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from zlib import crc32
 
 from cartnet.base.categories import (
@@ -13,15 +12,10 @@ from cartnet.base.categories import (
     path_and_ancestors,
 )
 from cartnet.base.folded_text import fold
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.search.options import encode_options
-from cartnet.shop.search.schema import Availability, Text
+from cartnet.shop.search.schema import Availability, Sql, State, Text
 from cartnet.shop.search.text import category_key, name_key, variant_key
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.search.schema import Sql, State
 
 SEARCHED_DESCRIPTION_CHARACTERS_MAX: Final = 200
 """A search covers only this many characters at the start of an item's description."""

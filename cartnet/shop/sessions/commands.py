@@ -1,7 +1,5 @@
 """The log command that keeps a session alive."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 

@@ -1,7 +1,5 @@
 """The part of a state machine that stores and extends sessions."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.tables import Tables

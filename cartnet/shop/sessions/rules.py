@@ -1,18 +1,13 @@
 """Looks up and extends sessions in a state machine."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.sessions.tables import SessionRow
 from cartnet.shop.sessions.users import is_guest
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-
 
 UNAUTHENTICATED: Final = CommandRejected(
     "unauthenticated", "The session is unknown or has ended; log in again."

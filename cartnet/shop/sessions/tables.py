@@ -1,7 +1,5 @@
 """The table of sessions."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

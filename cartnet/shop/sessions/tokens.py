@@ -5,8 +5,6 @@ to that account before, even if the session has since been deleted. The MAC's ke
 account's password hash, whose salt never leaves the Raft group that stores the account.
 """
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac

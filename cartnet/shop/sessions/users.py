@@ -1,7 +1,5 @@
 """The kinds of user to which a session can belong, and the rights of staff."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final, Literal, get_args
 

@@ -6,13 +6,9 @@ The nearest shade of black or white would be a grey, in which buttons look disab
 black becomes almost white in the dark theme, and white almost black in the light one.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
-from typing import TYPE_CHECKING, Final, NamedTuple
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
+from collections.abc import Callable
+from typing import Final, NamedTuple
 
 DEFAULT_ACCENT: Final = "#2a50d3"
 """The accent of a shop that has chosen none, as in ``css/base.css``."""

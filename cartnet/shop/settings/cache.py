@@ -1,29 +1,23 @@
 """A process's copy of the shop's settings, kept up to date by the inventory's feed."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet import defer
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
+from cartnet.replication.client.interfaces import Client, WatchHandle
 from cartnet.shop.api.feeds import STALE_EVENTS_MAX
 from cartnet.shop.api.sender import send
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.shop.settings.feed import SettingsEvent
 from cartnet.shop.settings.model import Settings, settings_from_file
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.config.shop import ShopConfig
-    from cartnet.replication.client.interfaces import Client, WatchHandle
 
 SETTINGS_WAIT_SECONDS: Final = 2.0
 """For this long after a process starts, requests that use the shop's settings wait

@@ -1,7 +1,5 @@
 """API calls and their arguments for the shop's settings."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, Any, Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """The log commands that save the shop's settings, and that close a new shop."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from cartnet.base import versions

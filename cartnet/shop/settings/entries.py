@@ -3,8 +3,6 @@
 :mod:`cartnet.shop.settings.entry_args` has the forms in which callers send them.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal, get_args
 
 import msgspec

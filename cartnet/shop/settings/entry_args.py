@@ -1,7 +1,5 @@
 """The entries of the settings as ``change_settings`` accepts them, with limits."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,8 +1,7 @@
 """Serves ``watch_settings`` from any replica of the inventory group."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Final, override
+from collections.abc import Callable
+from typing import Annotated, Final, override
 
 import msgspec
 
@@ -10,16 +9,12 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS
 from cartnet.replication.objects.layout import Since
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import Sink
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.settings import rules
 from cartnet.shop.settings.model import Settings
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.api.dispatcher import Dispatcher
 
 type PickupRatesQuery = Callable[[Tables, Settings], str | None]
 

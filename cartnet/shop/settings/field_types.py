@@ -1,7 +1,5 @@
 """The types of the values that settings accept, with their limits and descriptions."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final, Literal
 
 from msgspec import Meta

@@ -6,17 +6,13 @@ server, and holds on PostgreSQL too. The reports are kept only in memory, becaus
 processes repeat them every few seconds.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.settings import calls
 from cartnet.shop.settings.calls import FileDifferences
 from cartnet.shop.settings.model import Settings
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 FILE_REPORT_SECONDS: Final = 2.0
 """The pause between a process's reports of its ``[shop]`` section."""

@@ -1,17 +1,13 @@
 """Warns when the saved settings and the configuration file do not fit together."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from twisted.logger import Logger
 
 from cartnet.base.logs.terminal import warn
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.model import Settings
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.shop.settings.cache import SettingsCache
 
 STRIPE_KEYS_MISSING: Final = (
     "Card payments are turned on, but cartnet.ini has no [stripe] section. Customers"

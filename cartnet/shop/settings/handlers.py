@@ -1,10 +1,9 @@
 """The inventory group's handlers for the shop's settings."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from hashlib import sha256
 from itertools import product
-from typing import TYPE_CHECKING, Any, override
+from typing import Any, override
 
 import msgspec
 from msgspec.structs import replace
@@ -13,9 +12,12 @@ from cartnet.base import versions
 from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.audit import AuditRecord
+from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.group import read_minimum_version
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica.interfaces import WatchResult
-from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.dispatcher import Dispatcher, Listener
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.settings import (
@@ -26,19 +28,10 @@ from cartnet.shop.settings import (
     upgrade,
 )
 from cartnet.shop.settings.commands import SaveSettings
-from cartnet.shop.settings.feed import SettingsFeed
+from cartnet.shop.settings.feed import PickupRatesQuery, SettingsFeed
 from cartnet.shop.settings.model import Settings, settings_from_file
+from cartnet.shop.settings.shop_currency import ShopCurrency
 from cartnet.shop.settings.validation import apply_changes, reject_mail_features
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.config.shop import ShopConfig
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.settings.feed import PickupRatesQuery
-    from cartnet.shop.settings.shop_currency import ShopCurrency
 
 type DecimalsCheck = Callable[
     [Tables, Settings, Settings, dict[str, Any]], ApiError | None

@@ -1,7 +1,5 @@
 """The languages that the owner can choose from."""
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 import msgspec

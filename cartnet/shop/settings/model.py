@@ -16,17 +16,15 @@ Explain the setting with an ``:ivar`` in the class's docstring. That text appear
 manual and in the OpenAPI document.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Annotated, Any, Final, Literal
+from typing import Annotated, Any, Final, Literal
 
 import msgspec
 
 from cartnet.base import versions
 from cartnet.base.contact import CONTACT_FIELDS
 from cartnet.base.currencies import iso_decimals
-from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, format_tax_rate
+from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, ShopConfig, format_tax_rate
 from cartnet.replication.objects.layout import Since
 from cartnet.shop.addresses.calls import AddressText, Country
 from cartnet.shop.api.annotations import Logged
@@ -89,9 +87,6 @@ from cartnet.shop.settings.field_types import (
     Url,
     VatId,
 )
-
-if TYPE_CHECKING:
-    from cartnet.config.shop import ShopConfig
 
 TAX_LIKE_GOODS: Final = "goods"
 NO_TAX: Final = "none"

@@ -4,20 +4,15 @@ The closed start is stored in the inventory before its first command. Adding or 
 ``[shop] start_closed`` therefore changes nothing in a shop that already exists.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from collections.abc import Mapping
+from typing import Any
 
 from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.settings.commands import StartClosed
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.config.shop import ShopConfig
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.model import Settings
 
 
 async def close_new_shop(dispatcher: Dispatcher, shop: ShopConfig) -> None:

@@ -1,15 +1,10 @@
 """Resolves the setting ``option_aliases`` into groups of merged spellings."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
 from cartnet.base.folded_text import fold_option
-
-if TYPE_CHECKING:
-    from cartnet.shop.settings.entries import OptionAlias
+from cartnet.shop.settings.entries import OptionAlias
 
 
 class Spellings:

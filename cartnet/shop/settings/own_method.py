@@ -5,16 +5,12 @@ A named transfer to an account without an IBAN counts too, so texts must suit bo
 The pages have the same rule in ``web_console/js/lib/own_method.js``.
 """
 
-from __future__ import annotations
-
 import re
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from cartnet.shop.settings.entries import PaymentMethod
 from cartnet.shop.settings.seller_fields import is_valid_iban
-
-if TYPE_CHECKING:
-    from cartnet.shop.settings.entries import PaymentMethod
 
 _IBAN_LENGTH: Final = 34
 """The length of the longest IBAN."""

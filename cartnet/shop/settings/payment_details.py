@@ -1,7 +1,5 @@
 """Finds changes to the settings that tell customers where to send their money."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -3,12 +3,10 @@
 Currencies and languages come from CLDR, and time zones from the IANA database.
 """
 
-from __future__ import annotations
-
 from datetime import date
 from functools import cache
 from importlib.resources import files
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from babel.languages import get_official_languages
@@ -17,9 +15,7 @@ from babel.numbers import get_territory_currencies
 from cartnet.base.currencies import iso_decimals
 from cartnet.shop.addresses.countries import country_codes, normalise_place
 from cartnet.shop.settings.languages import language_tags
-
-if TYPE_CHECKING:
-    from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.model import Settings
 
 _TAX_ADDED_AT_CHECKOUT: Final = ("CA", "PR", "US")
 """The countries whose shops show prices without tax."""

@@ -5,23 +5,17 @@ file. A caller then sees and saves the settings of the process that they called,
 those of the process that happens to lead the inventory group.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.settings import calls
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.languages import list_languages
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.proposal import SettingsProposal, propose_settings
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
+from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
 class SettingsRoutes:

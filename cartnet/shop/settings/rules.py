@@ -1,24 +1,20 @@
 """Reads and saves the shop's settings in the inventory's state machine."""
 
-from __future__ import annotations
-
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import timezones, versions
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.tables import SettingsRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.settings.commands import SaveSettings
 
 _OLD_SALE_NOTICE_DAYS: Final = 2
 """The default notice of a sale until the upgrade from release 0.13.0 has ended."""

@@ -4,8 +4,6 @@ Nothing else records that they are samples. The setup guide recognises them by t
 values, so each is one that no real shop would choose.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.shop.settings.entries import (

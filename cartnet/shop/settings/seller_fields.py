@@ -4,8 +4,6 @@ An invoice prints the seller's address and bank details as the owner wrote them.
 must say the same, so a field is used only if the printed text contains it.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

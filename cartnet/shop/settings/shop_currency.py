@@ -1,24 +1,18 @@
 """Finds the currency of the shop's current prices."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Awaitable, Callable
 
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.currencies import Currency, decimals_before_v7, iso_decimals
 from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.calls import GET_ORIGIN
 from cartnet.shop.api.responses import InventoryVersions
 from cartnet.shop.api.sender import send
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.config.shop import ShopConfig
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.model import Settings
 
 type FirstVersionSource = Callable[[float], Awaitable[int]]
 """A function that takes a deadline, and returns the format version at which the shop

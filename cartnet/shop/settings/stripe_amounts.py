@@ -3,8 +3,6 @@
 The figures are those of https://docs.stripe.com/currencies.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.base.currencies import Currency

@@ -1,7 +1,5 @@
 """The table that stores the shop's settings."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,11 +1,7 @@
 """Translates the names of WooCommerce's tax classes into the shop's."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Container
+from collections.abc import Container
+from typing import Final
 
 RENAMED_CLASSES: Final = {"reduced-rate": "reduced"}
 """WooCommerce's classes for which the settings suggest another name."""

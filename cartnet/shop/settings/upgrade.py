@@ -8,9 +8,8 @@ A marked setting that has its default is left out of the saved JSON, and of the 
 that is stored with an idempotency key. The marks must therefore stay for ever.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Mapping
+from typing import Any, Final
 
 import msgspec
 
@@ -19,10 +18,6 @@ from cartnet.replication.objects.layout import Since
 from cartnet.shop.api.annotations import annotated_fields
 from cartnet.shop.settings.entries import PaymentMethod, ShippingMethod
 from cartnet.shop.settings.model import Settings
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
 
 NEWER_SETTINGS: Final = {
     name: annotation.version

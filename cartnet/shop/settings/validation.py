@@ -4,10 +4,9 @@ Validation depends on the host's time zones, address data and Stripe keys, so it
 the leader and never in a state machine.
 """
 
-from __future__ import annotations
-
+from collections.abc import Hashable, Iterable, Mapping
 from itertools import product
-from typing import TYPE_CHECKING, Any, Final, NoReturn
+from typing import Any, Final, NoReturn
 
 import msgspec
 from babel import Locale, UnknownLocaleError
@@ -26,7 +25,14 @@ from cartnet.shop.addresses.countries import (
     normalise_place,
 )
 from cartnet.shop.settings import seller_fields, stripe_amounts, upgrade
-from cartnet.shop.settings.entries import OTHER_COUNTRIES, STANDARD_CLASS
+from cartnet.shop.settings.entries import (
+    OTHER_COUNTRIES,
+    STANDARD_CLASS,
+    PaymentMethod,
+    ShippingMethod,
+    Swatch,
+    TaxRate,
+)
 from cartnet.shop.settings.model import (
     NO_TAX,
     TAX_LIKE_GOODS,
@@ -34,16 +40,6 @@ from cartnet.shop.settings.model import (
     depends_on_region,
 )
 from cartnet.shop.settings.option_aliases import resolve_aliases
-
-if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterable, Mapping
-
-    from cartnet.shop.settings.entries import (
-        PaymentMethod,
-        ShippingMethod,
-        Swatch,
-        TaxRate,
-    )
 
 BANK_TRANSFER_DAYS_DEFAULT: Final = 14
 """The default time allowed for paying by bank transfer."""

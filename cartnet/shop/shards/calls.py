@@ -1,7 +1,5 @@
 """The internal calls that read and change the shard map."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 import msgspec

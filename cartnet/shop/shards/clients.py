@@ -1,22 +1,16 @@
 """Keeps a client for each shard in this process's copy of the shard map."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn, override
+from typing import Any, NoReturn, override
 
+import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.client.interfaces import Client
-from cartnet.replication.cluster.topology import SHARD_NAME, Group
-
-if TYPE_CHECKING:
-    import msgspec
-
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.shop.shards.follower import ShardMap
+from cartnet.replication.cluster.topology import SHARD_NAME, Group, Topology
+from cartnet.shop.shards.follower import ShardMap
 
 
 def missing_shard(name: str) -> ApiError:

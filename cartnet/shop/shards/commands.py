@@ -2,8 +2,6 @@
 never runs them.
 """
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.shards.tables import State
 

@@ -14,31 +14,25 @@ shards, even closed or lost ones. A lost shard that runs again serves its old ac
 until it, or the customer's server, gets the map.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import print_line
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import BALANCERS, INVENTORY, shard_order
 from cartnet.shop.api.sender import send
 from cartnet.shop.shards.calls import GET_SHARD_MAP, LIST_SHARDS
 from cartnet.shop.shards.missing_shards import describe_missing
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.shop.shards.tables import ShardRow, State
+from cartnet.shop.shards.tables import ShardRow, State
 
 MAP_POLL_SECONDS: Final = 1.0
 """The interval at which each process reads the shard map."""

@@ -1,24 +1,19 @@
 """The directory's handlers for the calls that read and change the shard map."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import normalise_address, split
+from cartnet.replication.cluster.topology import Group
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import no_shard_map
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.shards import calls, rules
 from cartnet.shop.shards.calls import ShardList
 from cartnet.shop.shards.commands import AddShard, AdoptShards, SetShardState
+from cartnet.shop.shards.follower import ShardMap
+from cartnet.shop.shards.keeper import MapKeeper
 from cartnet.shop.shards.tables import ShardRow, State
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.shards.follower import ShardMap
-    from cartnet.shop.shards.keeper import MapKeeper
 
 
 class ShardMapHandlers:

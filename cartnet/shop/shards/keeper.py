@@ -1,36 +1,29 @@
 """A task on the balancers' leader that opens new shards and updates the shard map."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from itertools import count
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.api.calls import HEARTBEAT
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import read_timed_out
 from cartnet.shop.api.sender import send
 from cartnet.shop.shards import rules
 from cartnet.shop.shards.calls import GET_GROUP_ID, ShardIdentity
 from cartnet.shop.shards.clients import missing_shard
 from cartnet.shop.shards.commands import AdoptShards, MapCommand, UpdateShard
-from cartnet.shop.shards.follower import MAP_POLL_SECONDS
+from cartnet.shop.shards.follower import MAP_POLL_SECONDS, ShardMap
 from cartnet.shop.shards.probe import is_response
 from cartnet.shop.shards.release_gate import ReleaseGate
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.shards.follower import ShardMap
-    from cartnet.shop.shards.tables import ShardRow
+from cartnet.shop.shards.tables import ShardRow
 
 GROUP_ID_CHECK_ROUNDS: Final = 30
 """The directory's leader asks each shard for its id once in this many polls, which are

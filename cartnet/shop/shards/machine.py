@@ -1,7 +1,5 @@
 """The part of the directory's state machine that maintains the shard map."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.machine import CommandResult

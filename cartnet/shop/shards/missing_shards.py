@@ -1,15 +1,11 @@
 """Finds a shard's files, and describes shards that the configuration lacks."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Final
 
 from cartnet.replication.cluster.topology import SHARD_NAME, shard_order
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from pathlib import Path
 
 _SHARD_FILE: Final = re.compile(rf"({SHARD_NAME.pattern})r[0-9]+\.db")
 

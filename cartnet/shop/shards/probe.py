@@ -1,22 +1,17 @@
 """Finds out which shards respond, so that a call need not depend on a dead one."""
 
-from __future__ import annotations
-
 import math
-from typing import TYPE_CHECKING, Final
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from typing import Final
+
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MIN
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send_raw
 from cartnet.shop.shards.calls import GET_GROUP_ID
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
 
 PROBE_SECONDS_MAX: Final = 1.0
 """The longest that the first round waits for a shard's leader before it tries another

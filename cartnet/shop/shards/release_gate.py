@@ -10,33 +10,27 @@ which it uses (:mod:`cartnet.shop.api.argument_versions`). Reads and customers' 
 shut nobody out.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.objects.store import Versions
 from cartnet.shop.api.call import AnyCall
 from cartnet.shop.api.calls import GET_VERSIONS, REQUIRE_VERSION
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.sender import send
 from cartnet.shop.machines.results import NEEDS_VERSION
 from cartnet.shop.shards.clients import ShardClients
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.shards.follower import ShardMap
+from cartnet.shop.shards.follower import ShardMap
 
 type StaffCheck = Callable[[RequestContext], Awaitable[bool]]
 

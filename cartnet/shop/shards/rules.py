@@ -5,15 +5,14 @@ PostgreSQL. While it is empty, the shop uses the configured shards, and all are 
 (accept new accounts). A map that is not empty always has at least one open shard.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, assert_never
+from typing import assert_never
 
 from msgspec.structs import replace
 
 from cartnet.replication.cluster.topology import shard_order
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.shards.commands import (
@@ -24,9 +23,6 @@ from cartnet.shop.shards.commands import (
     UpdateShard,
 )
 from cartnet.shop.shards.tables import ShardRow, State
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 
 def all_shards(tables: Tables) -> list[ShardRow]:

@@ -1,7 +1,5 @@
 """The table of the shard map."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

@@ -1,17 +1,13 @@
 """The rule for adding to an order with a second one, which is packed with the first."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.limits import ADDITIONS_MAX
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.copies import find_additions, is_addition, with_addition
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow
 
 CANCELLED: Final = stored_rejection(
     "conflict",

@@ -1,12 +1,12 @@
 """Lets a successor take its original's place among an order and its additions."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.copies import (
     find_additions,
     find_first_order,
@@ -14,12 +14,8 @@ from cartnet.shop.orders.copies import (
 )
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.steps.tables import JoinSuccessor, ListAddition
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.staff_orders import additions
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
 
 
 class Links(NamedTuple):

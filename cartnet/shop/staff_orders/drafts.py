@@ -1,16 +1,16 @@
 """Drafts the arguments of ``create_order`` for a copy or an exchange."""
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import takewhile
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.arithmetic import divide
+from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.shop.carts.texts import (
     LineText,
@@ -19,28 +19,23 @@ from cartnet.shop.carts.texts import (
     can_carry_over,
     count_units,
 )
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.orders.results import Order, ShownLine
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.pricing.shipping import methods_serving
 from cartnet.shop.pricing.shipping_rules import fits_classes
+from cartnet.shop.settings.entries import ShippingMethod
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.own_method import is_own_method
 from cartnet.shop.staff_orders import follow_ups
+from cartnet.shop.staff_orders.calls import ExchangeLineArgs
 from cartnet.shop.staff_orders.results import (
     ExchangeQuote,
     MissingItem,
     Obstacle,
     OrderCopy,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.base.currencies import Currency
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.orders.results import Order, ShownLine
-    from cartnet.shop.settings.entries import ShippingMethod
-    from cartnet.shop.settings.model import Settings
-    from cartnet.shop.staff_orders.calls import ExchangeLineArgs
 
 _NEEDS_PAYMENTS: Final = Obstacle(
     "needs_payments",

@@ -4,23 +4,18 @@ The state machine enforces them when the new order begins. A balancer applies th
 rules to the original as ``get_order`` returns it, to tell staff in advance.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
+from cartnet.base.currencies import Currency
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.copies import check_not_replaced
+from cartnet.shop.orders.results import Order
 from cartnet.shop.refunds.history import CANCELLATION, MOVED
 from cartnet.shop.refunds.moves import ALREADY_MOVED
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.base.currencies import Currency
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.shop.checkout.commands import RequestedLine
-    from cartnet.shop.orders.results import Order
 
 NO_ORIGINAL: Final = stored_rejection(
     "not_found", "The order in copied_from does not exist."

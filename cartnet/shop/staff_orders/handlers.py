@@ -1,10 +1,7 @@
 """A shard's handler for ``create_order``."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from hashlib import sha256
-from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
@@ -12,8 +9,13 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.handlers import require_order, wait_for_saga
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import CheckoutBegun
@@ -28,6 +30,8 @@ from cartnet.shop.pricing.handlers import bind_price_lines
 from cartnet.shop.pricing.results import Choice, StaffChoice
 from cartnet.shop.refunds import moves
 from cartnet.shop.sessions.users import GUEST_PREFIX
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.shop_currency import ShopCurrency
 from cartnet.shop.staff_orders import shipping
 from cartnet.shop.staff_orders.calls import (
     CREATE_ORDER,
@@ -41,15 +45,6 @@ from cartnet.shop.staff_orders.machine import (
     BeginStaffOrder,
     can_begin,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
 
 
 def guest_name(caller: CallerId, key: str | None) -> str:

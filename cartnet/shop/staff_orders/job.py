@@ -4,16 +4,12 @@ It moves the payments of replaced orders to their successors, and applies orders
 A call's handler normally does both itself. The job takes over if that was interrupted.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.staff_orders.calls import FINISH_PAYMENT_MOVES
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
 
 PAYMENT_MOVE_SECONDS: Final = 10.0
 """The pause between searches for unfinished moves and steps."""

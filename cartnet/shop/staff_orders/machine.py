@@ -1,7 +1,5 @@
 """The commands that begin an order for staff, and their rule in a shard."""
 
-from __future__ import annotations
-
 from typing import Annotated, ClassVar, Final, override
 
 import msgspec

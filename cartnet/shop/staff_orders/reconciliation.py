@@ -4,10 +4,9 @@ The restock of an exchange's returned units is undone or applied to match the sh
 :mod:`cartnet.shop.checkout.stock_corrections`.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -15,6 +14,7 @@ from cartnet.shop.checkout.exchange_restocks import units_left
 from cartnet.shop.checkout.stock_corrections import (
     OF_ORDER,
     Withdrawal,
+    WorkingCopy,
     describe_units,
     move_units,
 )
@@ -22,11 +22,6 @@ from cartnet.shop.checkout.tables import AllocationRow, ExchangeRestockRow
 from cartnet.shop.checkout.units import encode_units, sum_rows, to_rows
 from cartnet.shop.orders.responses import decode_entry
 from cartnet.shop.orders.tables import OrderRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.checkout.stock_corrections import WorkingCopy
 
 _HAS_EXCHANGES: Final = (
     "SELECT order_index FROM takings WHERE group_id = ? AND exchanged IS NOT NULL"

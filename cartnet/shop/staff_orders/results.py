@@ -1,7 +1,5 @@
 """API responses that prepare a copy or an exchange."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 import msgspec

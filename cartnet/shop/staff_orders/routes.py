@@ -1,42 +1,36 @@
 """A balancer's routes for orders that staff enter."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, NoReturn
+from typing import Final, NoReturn
 
+from msgspec import Raw
 from msgspec.structs import replace
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import ASSIGN_GUEST
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import ShardLocator
 from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.carts.texts import TOO_MUCH_TEXT, exceeds_limit
 from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.orders.calls import GET_ORDER
 from cartnet.shop.orders.fulfilment import PENDING
+from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.pricing.handlers import bind_price_lines
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.calls import GET_SETTINGS
+from cartnet.shop.settings.shop_currency import ShopCurrency
 from cartnet.shop.shards.probe import PROBE_SECONDS_MAX
 from cartnet.shop.staff_orders import calls
 from cartnet.shop.staff_orders.calls import StaffOrderArgs, to_requested
 from cartnet.shop.staff_orders.drafts import Drafter
 from cartnet.shop.staff_orders.handlers import guest_name, staff_choice_from
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from msgspec import Raw
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.shop_currency import ShopCurrency
-    from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy
+from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy
 
 _NO_TRANSFER: Final = (
     "An invoice is paid by bank transfer, which this shop does not offer. Add that"

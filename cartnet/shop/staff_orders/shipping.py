@@ -4,25 +4,21 @@ Pricing cannot do that: it exempts a method whose price staff have set from the 
 about classes, and it does not know the other goods in an addition's parcel.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import find_additions
 from cartnet.shop.orders.responses import to_response
+from cartnet.shop.pricing.results import Quote
 from cartnet.shop.pricing.shipping_rules import can_carry, fits_classes, surcharge_for
+from cartnet.shop.staff_orders.calls import StaffOrderArgs
 from cartnet.shop.swaps.shipping import find_method, get_items
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.pricing.results import Quote
-    from cartnet.shop.staff_orders.calls import StaffOrderArgs
 
 _DECLINING_CODES: Final = ("bad_request", "conflict", "not_found", "too_large")
 

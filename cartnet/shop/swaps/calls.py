@@ -1,7 +1,5 @@
 """API calls and their arguments for swaps."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Final
 

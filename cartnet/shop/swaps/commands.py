@@ -1,7 +1,5 @@
 """Log commands for swaps, their results, and the inventory group's decisions."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,43 +1,38 @@
 """Handles ``swap_items`` in a shard, and its second step in the inventory group."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from hashlib import sha256
-from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.carts.proposer import CartProposer
 from cartnet.shop.carts.texts import LineText, encode_texts
+from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.handlers import ANY_ITEM
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.swaps import shipping
-from cartnet.shop.swaps.calls import SWAP_ITEMS, SWAP_STOCK
+from cartnet.shop.swaps.calls import (
+    SWAP_ITEMS,
+    SWAP_STOCK,
+    SwapArgs,
+    SwapItemsArgs,
+    SwappedUnitsArgs,
+    SwapStockArgs,
+)
 from cartnet.shop.swaps.commands import BeginSwap, RequestedSwap, SwapBegun, SwapStock
 from cartnet.shop.swaps.machine import known_result
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.carts.proposer import CartProposer
-    from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.swaps.calls import (
-        SwapArgs,
-        SwapItemsArgs,
-        SwappedUnitsArgs,
-        SwapStockArgs,
-    )
 
 
 class SwapHandlers:

@@ -4,12 +4,10 @@ New units inherit the old units' price, discount, tax rate and tax class. Nothin
 priced again.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from itertools import repeat
-from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -20,6 +18,7 @@ from cartnet.shop.carts.texts import (
     TOO_MUCH_TEXT,
     LineText,
     TextLimits,
+    Texts,
     are_listed,
     can_carry_over,
     count_units,
@@ -27,17 +26,11 @@ from cartnet.shop.carts.texts import (
     encode_texts,
     exceeds_limit,
 )
-from cartnet.shop.orders.tables import OrderLineRow
+from cartnet.shop.orders.tables import OrderLineRow, OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown, encode_breakdown
 from cartnet.shop.pricing.results import Charge
 from cartnet.shop.swaps import rejections
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.shop.carts.texts import Texts
-    from cartnet.shop.orders.tables import OrderRow
-    from cartnet.shop.swaps.commands import RequestedSwap, SwappedItem
+from cartnet.shop.swaps.commands import RequestedSwap, SwappedItem
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,5 @@
 """The swaps' part of a shard's state machine."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.commands import CommandRejected

@@ -3,8 +3,6 @@
 Both storage engines (Raft replicas and PostgreSQL) use them, and so does a restore.
 """
 
-from __future__ import annotations
-
 from cartnet.shop.swaps.commands import FinishSwap, SwapBegun, SwapDecision, SwapStock
 
 

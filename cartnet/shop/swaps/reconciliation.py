@@ -4,15 +4,14 @@ A swap is undone or applied to match the shard, and a pending one is finished. S
 :mod:`cartnet.shop.checkout.stock_corrections`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
 from cartnet.shop.checkout.stock_corrections import (
     Withdrawal,
+    WorkingCopy,
     allocation_of,
     describe_units,
     ensure_item,
@@ -31,11 +30,6 @@ from cartnet.shop.swaps.commands import (
     SwappedItem,
     SwapStock,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.checkout.stock_corrections import WorkingCopy
 
 
 def correct_swaps(

@@ -1,19 +1,15 @@
 """The reasons why a swap fails. Shards store them, so they must never change."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet.base.limits import CART_LINES_MAX, ORDER_SWAPS_MAX, QUANTITY_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout.commands import OutOfStock
 from cartnet.shop.checkout.rejections import out_of_stock
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.shop.swaps.commands import SwapRefused
+from cartnet.shop.swaps.commands import SwapRefused
 
 _CONFLICTS: Final = {
     "cancelled": "This order is cancelled, so its items cannot be swapped.",

@@ -1,22 +1,14 @@
 """A balancer's route for ``swap_items``."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from msgspec import Raw
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.swaps.calls import SWAP_ITEMS
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.swaps.calls import SWAP_ITEMS, SwapItemsArgs
 from cartnet.shop.swaps.handlers import require_key
-
-if TYPE_CHECKING:
-    from msgspec import Raw
-
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.orders.shard_ids import ShardIds
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.swaps.calls import SwapItemsArgs
 
 
 class SwapRoutes:

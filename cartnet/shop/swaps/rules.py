@@ -4,16 +4,15 @@ Once the inventory has moved the stock, a swap must succeed. So :func:`begin` ch
 everything, and the order accepts no conflicting change until :func:`finish`.
 """
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from itertools import count
-from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX, ORDER_SWAPS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.carts.texts import decode_texts
 from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.orders import events, fulfilment, invoicing
@@ -35,14 +34,15 @@ from cartnet.shop.pricing.order_prices import decode_breakdown, encode_breakdown
 from cartnet.shop.refunds.disputes import is_disputed_after
 from cartnet.shop.sessions.users import GUEST_PREFIX
 from cartnet.shop.swaps import rejections
-from cartnet.shop.swaps.commands import RequestedSwap, SwapBegun, Swapped, SwappedItem
+from cartnet.shop.swaps.commands import (
+    BeginSwap,
+    RequestedSwap,
+    SwapBegun,
+    SwapDecision,
+    Swapped,
+    SwappedItem,
+)
 from cartnet.shop.swaps.lines import swap_lines
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.swaps.commands import BeginSwap, SwapDecision
 
 _decode_texts = msgspec.json.Decoder(tuple[str | None, ...]).decode
 _decode_rejection = msgspec.json.Decoder(CommandRejected).decode

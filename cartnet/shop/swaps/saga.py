@@ -4,24 +4,12 @@ Any coordinator may repeat either step at any time: the inventory returns the sa
 decision again, and finishing a swap again only returns its outcome.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.checkout.saga import Superseded
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.shop.checkout.saga import SagaOutcome, Superseded
 from cartnet.shop.orders.results import Order
+from cartnet.shop.swaps.commands import FinishSwap, SwapBegun, SwapDecision, SwapStock
 from cartnet.shop.swaps.messages import finish_command, stock_command
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.shop.checkout.saga import SagaOutcome
-    from cartnet.shop.swaps.commands import (
-        FinishSwap,
-        SwapBegun,
-        SwapDecision,
-        SwapStock,
-    )
 
 
 class SwapSaga:

@@ -1,25 +1,19 @@
 """Checks that the items after a swap suit the order's shipping, which never changes."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ITEM_IDS_MAX
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import GET_ITEMS
+from cartnet.shop.catalogue.results import Item
+from cartnet.shop.orders.results import Order
 from cartnet.shop.pricing.shipping_rules import can_carry, surcharge_for
 from cartnet.shop.settings.calls import GET_SETTINGS
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.entries import ShippingMethod
-    from cartnet.shop.swaps.commands import RequestedSwap
+from cartnet.shop.settings.entries import ShippingMethod
+from cartnet.shop.swaps.commands import RequestedSwap
 
 
 async def find_refusal(

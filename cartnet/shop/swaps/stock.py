@@ -4,10 +4,8 @@ Each decision is stored for good, so a repeated or late request changes nothing.
 request is rejected, because its order would stay frozen: a refusal is a decision too.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -30,15 +28,13 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.pricing.order_prices import at_sale_prices
 from cartnet.shop.pricing.shipping_rules import longest_lead_days
 from cartnet.shop.swaps.commands import (
+    RequestedSwap,
     SwapDecision,
     Swapped,
     SwappedItem,
     SwapRefused,
     SwapStock,
 )
-
-if TYPE_CHECKING:
-    from cartnet.shop.swaps.commands import RequestedSwap
 
 _RECORD_MISSING: Final = SwapRefused("stock_record_missing")
 

@@ -3,17 +3,13 @@
 The answer depends on the address library's data, so no state machine may use it.
 """
 
-from __future__ import annotations
+from typing import Final, NamedTuple
 
-from typing import TYPE_CHECKING, Final, NamedTuple
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.addresses.countries import is_postcode
 from cartnet.shop.tax_table.lookup import ZIP_DIGITS, current
 from cartnet.shop.tax_table.results import CheckedTaxTable
 from cartnet.shop.tax_table.tables import TaxPlaceRow, TaxTableRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 _EXAMPLES_MAX: Final = 20
 _STEP_ROWS: Final = 1_000

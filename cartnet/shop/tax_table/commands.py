@@ -1,7 +1,5 @@
 """Log commands for the tax table."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.commands import Command

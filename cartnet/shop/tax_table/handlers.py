@@ -1,21 +1,15 @@
 """The inventory group's handlers for staging tax rates and checking the table."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.addresses.countries import normalise_place
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.tax_table import calls, check
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.arguments import NoArguments
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.tax_table.results import CheckedTaxTable
+from cartnet.shop.tax_table.results import CheckedTaxTable
 
 
 class TaxTableHandlers:

@@ -1,7 +1,5 @@
 """The background job that deletes unused batches of tax rates."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
 from typing import Final, override

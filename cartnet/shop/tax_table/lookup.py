@@ -1,23 +1,19 @@
 """Finds the rates that the tax table has for an address."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
 from cartnet.base.arithmetic import parse_percent
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.entries import STANDARD_CLASS
 from cartnet.shop.settings.tax_classes import RENAMED_CLASSES, shop_class
 from cartnet.shop.tax_table.results import PlaceRate, PlaceRates, TaxTable
 from cartnet.shop.tax_table.tables import TaxPlaceRow, TaxTableRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 TAX_POSTCODE_CHARACTERS_MAX: Final = 12
 """The longest postcode in the tax table, without spaces and hyphens."""

@@ -1,7 +1,5 @@
 """Registers the tax table's rows and commands with the inventory's state machine."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.objects.commands import CommandRejected

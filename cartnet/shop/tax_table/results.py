@@ -1,7 +1,5 @@
 """The rates of a place, and the API's responses about the tax table."""
 
-from __future__ import annotations
-
 import msgspec
 
 

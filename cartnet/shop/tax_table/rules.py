@@ -1,7 +1,5 @@
 """Stores an upload's rates in parts, activates them, and deletes replaced rates."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """The rows that store the tax table."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

@@ -1,18 +1,14 @@
 """The background job that looks for API tokens that expire soon."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.jobs.base import QueueJob
 from cartnet.shop.token_expiry.machine import WarnOfTokenExpiry, find_due
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 _INTERVAL_SECONDS: Final = 15.0
 

@@ -1,9 +1,7 @@
 """Records the API tokens' last use, with at most one log entry an hour for each."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
@@ -11,11 +9,9 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.shop.accounts.apps.machine import RecordAppUse
 from cartnet.shop.accounts.tables import ApiTokenRow
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.sessions.tokens import hash_token
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 _INTERVAL_SECONDS: Final = 3600
 

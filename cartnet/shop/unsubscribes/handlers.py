@@ -1,19 +1,13 @@
 """The inventory's and the shards' handlers for unsubscribing."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.base.errors import ApiError
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.order_index.buyer_orders import find_buyer_orders
 from cartnet.shop.orders import contacts
 from cartnet.shop.unsubscribes import calls, tokens
 from cartnet.shop.unsubscribes.commands import RecordUnsubscribe, RemoveConsent
 from cartnet.shop.unsubscribes.results import SweepResult, Unsubscribe
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class RecordHandler:

@@ -1,13 +1,13 @@
 """The background jobs that finish the sweeps, and tell the owner the addresses."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import Job
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.machines.daily_notices import UNSUBSCRIBED
 from cartnet.shop.notifications.daily_job import DailyMailJob
 from cartnet.shop.notifications.mails.unsubscribes_mail import unsubscribes_mail
@@ -16,11 +16,7 @@ from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.unsubscribes.calls import REMOVE_CONSENTS
 from cartnet.shop.unsubscribes.commands import FinishUnsubscribe
 from cartnet.shop.unsubscribes.queries import list_pending
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.unsubscribes.tables import UnsubscribeRow
+from cartnet.shop.unsubscribes.tables import UnsubscribeRow
 
 PASS_SECONDS: Final = 10.0
 """The pause between two passes over the pending records."""

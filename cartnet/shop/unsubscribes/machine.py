@@ -1,7 +1,5 @@
 """The state machines' parts for unsubscribing."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

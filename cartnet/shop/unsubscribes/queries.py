@@ -1,16 +1,12 @@
 """Reads the inventory's records of unsubscribed addresses."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.contacts import fold_email
+from cartnet.shop.orders.results import Order
 from cartnet.shop.unsubscribes.results import Unsubscribe, Unsubscribes
 from cartnet.shop.unsubscribes.tables import IS_PENDING, UnsubscribeRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
 
 UNSUBSCRIBES_PER_PAGE: Final = 500
 

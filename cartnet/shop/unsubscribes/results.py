@@ -1,7 +1,5 @@
 """The responses of the calls for unsubscribing."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.orders.contacts import fold_email

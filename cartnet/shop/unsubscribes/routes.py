@@ -1,18 +1,14 @@
 """A balancer's routes for unsubscribing."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.interfaces import IReactorTime
 
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
+from cartnet.shop.routing.routes import Routes
 from cartnet.shop.unsubscribes import calls
 from cartnet.shop.unsubscribes.sweep import sweep_shards
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
 
 SWEEP_WAIT_SECONDS: Final = 2.0
 """The longest that a response waits for the shards. The job does what remains."""

@@ -1,19 +1,13 @@
 """Sweeps all shards from a balancer, and reads or erases an address's record."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
+from cartnet.shop.orders.results import Order
+from cartnet.shop.routing.forwarder import Forwarder
 from cartnet.shop.unsubscribes import calls
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.routing.forwarder import Forwarder
-    from cartnet.shop.unsubscribes.results import Unsubscribe
+from cartnet.shop.unsubscribes.results import Unsubscribe
 
 
 async def sweep_shards(

@@ -1,7 +1,5 @@
 """The inventory's tables for unsubscribed addresses."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

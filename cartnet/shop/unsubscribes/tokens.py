@@ -4,22 +4,18 @@ Only the inventory has the key, so nobody can read a token or make one for a str
 An order's ``access_key`` would not do, since anybody can order with any address.
 """
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64decode, urlsafe_b64encode
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESSIV
 
+from cartnet.base.environment import Environment
+from cartnet.replication.objects.store import Store
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.unsubscribes.commands import CreateUnsubscribeKey
 from cartnet.shop.unsubscribes.tables import UnsubscribeKeyRow
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
-    from cartnet.replication.objects.tables import Tables
 
 _KEY_BYTES: Final = 64
 

@@ -1,7 +1,5 @@
 """The internal call with which web servers report their counts of visits."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 from msgspec import Meta

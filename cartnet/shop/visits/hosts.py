@@ -6,8 +6,6 @@ Android's apps send their package, such as ``com.pinterest``, in place of a host
 without a dot, such as ``ig``, is a site's common name in the tag ``utm_source``.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -3,18 +3,14 @@
 These rules run in the state machine, so changing a limit needs a new format version.
 """
 
-from __future__ import annotations
-
 from datetime import date, timedelta
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.visits.commands import RecordVisits
 from cartnet.shop.visits.tables import VisitCountRow, VisitWriterRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.visits.commands import RecordVisits
 
 SOURCES_PER_DAY_MAX: Final = 200
 """The most sources with a count of their own on one day, besides the built-in ones."""

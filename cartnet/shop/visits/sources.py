@@ -1,17 +1,13 @@
 """Derives the source of a visit or an order from a referrer and a query string."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Container
+from typing import Final
 from urllib.parse import parse_qsl, urlsplit
 
 import msgspec
 
 from cartnet.shop.visits import hosts
-
-if TYPE_CHECKING:
-    from collections.abc import Container
 
 SOURCE_CHARACTERS_MAX: Final = 64
 """The name, medium and campaign of a visit's source are each cut to this length."""

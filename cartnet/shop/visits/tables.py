@@ -1,7 +1,5 @@
 """Tables for the counts of visits. A day is a date such as ``2027-01-05``."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

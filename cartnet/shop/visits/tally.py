@@ -5,29 +5,23 @@ answered, so that the inventory can recognise it by its number. A crash loses th
 that have not been sent.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet import defer
+from twisted.internet.interfaces import IDelayedCall
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
 from cartnet.shop.visits.calls import RECORD_VISITS, RecordVisitsArgs
 from cartnet.shop.visits.commands import VisitCount
 from cartnet.shop.visits.rules import SOURCES_PER_DAY_MAX, open_days
 from cartnet.shop.visits.sources import BUILT_IN, OTHER, Source
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IDelayedCall
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
 
 FLUSH_SECONDS: Final = 60.0
 """The time for which visits are collected before they are sent."""

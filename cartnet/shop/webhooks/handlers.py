@@ -1,17 +1,17 @@
 """The inventory group's handlers for ``list_webhooks`` and ``put_webhook``."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from functools import partial
 from ipaddress import ip_address
-from typing import TYPE_CHECKING, cast
+from typing import cast
 from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.private_networks import is_public
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.webhooks.calls import (
     LIST_WEBHOOKS,
@@ -20,11 +20,7 @@ from cartnet.shop.webhooks.calls import (
     PutWebhookArgs,
 )
 from cartnet.shop.webhooks.machine import list_webhooks
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.webhooks.results import Webhook, Webhooks
+from cartnet.shop.webhooks.results import Webhook, Webhooks
 
 
 def serve_webhooks(dispatcher: Dispatcher, *, allow_private: bool) -> None:

@@ -1,23 +1,19 @@
 """Runs one delivery for each stored webhook that is not paused."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, override
+from typing import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.jobs.base import POLL_SECONDS, QueueJob
+from cartnet.shop.jobs.context import JobContext
+from cartnet.shop.notifications.delivery import SubscriberDelivery
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.webhooks.commands import RemoveWebhook
 from cartnet.shop.webhooks.machine import find_all
-
-if TYPE_CHECKING:
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.delivery import SubscriberDelivery
-    from cartnet.shop.webhooks.tables import WebhookRow
+from cartnet.shop.webhooks.tables import WebhookRow
 
 
 class WebhooksJob(QueueJob):

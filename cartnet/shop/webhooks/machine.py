@@ -1,7 +1,5 @@
 """The stored webhooks' part of the inventory's state machine."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 from urllib.parse import urlsplit

@@ -1,7 +1,5 @@
 """API responses about stored webhooks."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -1,12 +1,10 @@
 """Posts events to a stored webhook, in our own format or in WooCommerce's."""
 
-from __future__ import annotations
-
 import hmac
 from base64 import b64decode, b64encode
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -14,21 +12,19 @@ from msgspec.structs import replace
 from cartnet.base.errors import ApiError
 from cartnet.base.private_networks import PublicOnlyReactor
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.totp import rules as totp
 from cartnet.shop.api.identity import GET_ACCOUNT
 from cartnet.shop.api.sender import send
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.errors import DeliveryHeld, Undelivered
 from cartnet.shop.notifications.webhook import deliver, signature_headers
+from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 from cartnet.shop.orders.results import CONFIRMATION_RESENT, NOTED, Order
 from cartnet.shop.orders.statuses import status_of
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.webhooks.machine import find, subscriber_name
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.orders.feed import FeedEvent, OrderFeed
-    from cartnet.shop.webhooks.tables import WebhookRow
+from cartnet.shop.webhooks.tables import WebhookRow
 
 _decode_order: Final = msgspec.json.Decoder(Order | None).decode
 

@@ -4,22 +4,17 @@ An app that gets a new key registers its webhooks again, before or after the old
 revoked. Events are passed on only once, so that a later webhook does not repeat them.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.webhooks.tables import WebhookListRow, WebhookRow
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.replication.objects.tables import Tables
 
 BOOKMARK_SECONDS: Final = 7 * 24 * 3600
 """A webhook that was removed with its owner can pass on its events for this long."""

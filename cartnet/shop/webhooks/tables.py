@@ -1,7 +1,5 @@
 """Tables for stored webhooks."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

@@ -1,7 +1,5 @@
 """Log commands for withdrawals. All are safe to repeat without an idempotency key."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.withdrawals.results import Outcome

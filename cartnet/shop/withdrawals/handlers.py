@@ -1,16 +1,10 @@
 """A shard's handlers for the calls of the background job for withdrawals."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.withdrawals import calls, queries
 from cartnet.shop.withdrawals.commands import FinishWithdrawalTask
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.withdrawals.results import Tasks
+from cartnet.shop.withdrawals.results import Tasks
 
 
 class WithdrawalHandlers:

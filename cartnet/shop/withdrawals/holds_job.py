@@ -1,24 +1,19 @@
 """The background job that flags the orders which open withdrawals name."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, override
+from collections.abc import Awaitable
+from typing import Final, override
 
 from msgspec.structs import replace
 from twisted.internet.defer import CancelledError
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import Job
 from cartnet.shop.orders.holds.calls import LIST_FLAGS, SYNC_HOLDS
+from cartnet.shop.orders.holds.flags import Withdrawal
+from cartnet.shop.orders.holds.sync import FlagsPage
 from cartnet.shop.withdrawals.calls import LIST_NAMED_ORDERS
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.orders.holds.flags import Withdrawal
-    from cartnet.shop.orders.holds.sync import FlagsPage
 
 PASS_SECONDS: Final = 5.0
 """The pause between two comparisons of the statements with the flags."""

@@ -1,15 +1,11 @@
 """Looks up the invoice numbers that a customer's withdrawal mentions."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books.series import prefix_of
 from cartnet.shop.books.tables import LedgerRow, SeriesRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 _NUMBERS_TRIED_MAX: Final = 8
 

@@ -1,27 +1,22 @@
 """The background job that processes customers' notices of withdrawal from purchases."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, assert_never, override
+from typing import Final, assert_never, override
 
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import POLL_SECONDS, ShardJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.jobs import make_mail_sender
+from cartnet.shop.notifications.jobs import SendMail, make_mail_sender
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.withdrawals import calls
 from cartnet.shop.withdrawals.invoices import find_mentioned
 from cartnet.shop.withdrawals.queries import contract_numbers
 from cartnet.shop.withdrawals.results import Match, Outcome, Task
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.jobs import SendMail
 
 IDLE_POLL_SECONDS: Final = 60
 """The interval between polls of each shard while the withdrawal form is turned off."""

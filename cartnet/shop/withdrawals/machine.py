@@ -1,7 +1,5 @@
 """The part of a shard's state machine that handles withdrawals from purchases."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.shop.machines.machine import Part

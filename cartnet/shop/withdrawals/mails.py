@@ -1,11 +1,10 @@
 """The mails that are sent when a customer withdraws from a purchase."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
     MailMessage,
     break_links,
     isolate_bidi,
@@ -16,13 +15,8 @@ from cartnet.shop.notifications.mails.mail_parts import (
     owner_letterhead,
     shop_link,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.withdrawals.results import Withdrawal
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.withdrawals.results import Withdrawal
 
 
 def acknowledgement(shop: SettingsCache, withdrawal: Withdrawal) -> MailMessage:

@@ -3,13 +3,13 @@
 A withdrawal is a customer's statement that they withdraw from a purchase.
 """
 
-from __future__ import annotations
-
 import hmac
 import re
-from typing import TYPE_CHECKING, Any, Final, Literal, cast
+from collections.abc import Sequence
+from typing import Any, Final, Literal, cast
 
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.references import parse_order_number
@@ -26,16 +26,11 @@ from cartnet.shop.withdrawals.results import (
     Withdrawals,
 )
 from cartnet.shop.withdrawals.tables import WithdrawalRow, WithdrawalTaskRow
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.withdrawals.calls import (
-        ListNamedOrdersArgs,
-        ListWithdrawalsArgs,
-        MatchOrderArgs,
-    )
+lazy from cartnet.shop.withdrawals.calls import (
+    ListNamedOrdersArgs,
+    ListWithdrawalsArgs,
+    MatchOrderArgs,
+)
 
 TASKS_LISTED_MAX: Final = 16
 

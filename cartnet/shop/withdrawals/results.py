@@ -1,7 +1,5 @@
 """Results and API responses for withdrawals."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import msgspec

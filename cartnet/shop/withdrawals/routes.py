@@ -1,21 +1,25 @@
 """A balancer's routes for customers' withdrawals, which may be stored on any shard."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.addresses.mail_addresses import mailbox_key
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.api.throttle import CALLERS_COUNTED_MAX, RateLimit
 from cartnet.shop.orders.calls import GET_ORDER, VIEW_ORDER, GetOrderArgs, ViewOrderArgs
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.withdrawals import calls
 from cartnet.shop.withdrawals.queries import to_page
 from cartnet.shop.withdrawals.results import (
@@ -26,14 +30,6 @@ from cartnet.shop.withdrawals.results import (
     Withdrawals,
 )
 from cartnet.shop.withdrawals.rules import UNKNOWN
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
 
 WITHDRAWALS_MAILED_PER_HOUR_MAX: Final = 20
 """Each server sends mail for at most this many withdrawals an hour from one client

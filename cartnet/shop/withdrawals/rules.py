@@ -3,8 +3,6 @@
 A withdrawal is a customer's statement that they withdraw from a purchase.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """A shard's tables of withdrawals and their tasks."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

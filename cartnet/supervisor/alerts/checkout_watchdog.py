@@ -1,19 +1,14 @@
 """Reports, logs and mails that checkouts keep failing, without using the store."""
 
-from __future__ import annotations
+from typing import Final, override
 
-from typing import TYPE_CHECKING, Final, override
+from twisted.logger import Logger
 
 from cartnet.replication.rpc.arguments import CheckoutReport
-from cartnet.supervisor.alerts.watchdog import Watchdog
+from cartnet.supervisor.alerts.watchdog import SendAlerts, Watchdog
 from cartnet.supervisor.checkout_reports import ReportReply
+from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.problems import Findings
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.supervisor.alerts.watchdog import SendAlerts
-    from cartnet.supervisor.health import ProcessHealth
 
 _TURNS_TO_MAIL: Final = 3
 """A process mails once it was chosen at this many checks in a row. A balancer that has

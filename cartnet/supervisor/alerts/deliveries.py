@@ -1,18 +1,14 @@
 """Finds the webhooks and mail subscribers that do not get what is sent to them."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.config.notifications import CUSTOMERS
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica.status import DeliveryFailure
 from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.backlog import LATE_ORDERS_MIN
 from cartnet.shop.notifications.subscriber_rules import all_subscribers
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 MAIL_LATE_SECONDS: Final = 3600
 """A mail that the mail server keeps deferring counts as late after this time.

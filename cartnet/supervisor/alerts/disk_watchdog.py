@@ -1,21 +1,15 @@
 """Mails the alert about a disk that is too full for the inventory to keep a leader."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from twisted.internet.defer import Deferred
+from twisted.logger import Logger
 
 from cartnet.base.timeouts import observe
 from cartnet.supervisor.alerts.tracker import CHECKS_TO_END
-from cartnet.supervisor.alerts.watchdog import Watchdog
+from cartnet.supervisor.alerts.watchdog import SendAlerts, Watchdog
+from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.problems import Findings, check_disks
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.supervisor.alerts.watchdog import SendAlerts
-    from cartnet.supervisor.health import ProcessHealth
 
 _LAPSES_MIN: Final = 3
 """The watchdog takes over once this many checks have found no leader, or a new one."""

@@ -1,35 +1,28 @@
 """The periodic check that mails problems, or pings a monitoring URL if all is well."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe, pause, with_timeout
+from cartnet.replication.objects.store import Store
 from cartnet.replication.replica.status import DeliveryFailure
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.notifications.alert_rules import all_alerts
 from cartnet.shop.notifications.backlog import oldest_waiting_since
 from cartnet.shop.notifications.commands import ReplaceAlerts
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.tables import AlertRow
 from cartnet.supervisor.alarm_state import AlarmState
 from cartnet.supervisor.alerts.deliveries import failing_deliveries
 from cartnet.supervisor.alerts.tracker import AlertTracker, Streaks
-from cartnet.supervisor.problems import KINDS, find_problems
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.objects.store import Store
-    from cartnet.shop.notifications.tables import AlertRow
-    from cartnet.supervisor.health import ProcessHealth
-    from cartnet.supervisor.problems import Findings
+from cartnet.supervisor.health import ProcessHealth
+from cartnet.supervisor.problems import KINDS, Findings, find_problems
 
 CHECK_SECONDS: Final = 10.0
 """The interval at which the inventory's leader looks for problems."""

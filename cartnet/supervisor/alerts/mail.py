@@ -1,25 +1,22 @@
 """The mail that tells the owner which problems have begun and which have ended."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from hashlib import sha256
-from typing import TYPE_CHECKING
 
-from cartnet.shop.notifications.mails.mail_layout import MailMessage, isolate_bidi
+from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
+    MailMessage,
+    isolate_bidi,
+)
 from cartnet.shop.notifications.mails.mail_parts import (
     format_time,
     owner_letterhead,
     shop_link,
 )
+from cartnet.shop.notifications.sending.mail import Mailer
+from cartnet.shop.notifications.tables import AlertRow
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.supervisor.problems import KINDS, Kind
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.notifications.sending.mail import Mailer
-    from cartnet.shop.notifications.tables import AlertRow
-    from cartnet.shop.settings.cache import SettingsCache
 
 
 class AlertMailer:

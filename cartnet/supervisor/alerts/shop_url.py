@@ -1,24 +1,18 @@
 """Checks that the shop answers at its public URL, as customers would find it."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING
+
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.objects.store import Store
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.notifications.alert_rules import was_reached
 from cartnet.shop.notifications.commands import RecordReachedUrl
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.objects.store import Store
 
 
 class ShopUrlCheck:

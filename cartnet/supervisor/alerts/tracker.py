@@ -1,19 +1,14 @@
 """Decides when a problem has lasted long enough to mail an alert, and when it ends."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.shop.notifications.tables import AlertRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.supervisor.problems import Findings, Key
+from cartnet.supervisor.problems import Findings, Key
 
 CHECKS_TO_BEGIN: Final = 18
 """The score at which a problem becomes an alert.

@@ -1,25 +1,19 @@
 """The base class of the checks that mail an alert without the inventory's leader."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
-from typing import TYPE_CHECKING, override
+from collections.abc import Awaitable, Callable, Sequence
+from typing import override
 
 from twisted.internet.defer import CancelledError
+from twisted.logger import Logger
 
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.tables import AlertRow
 from cartnet.supervisor.alerts.job import CHECK_SECONDS, CHECKS_PER_MINUTE
 from cartnet.supervisor.alerts.tracker import AlertTracker, Streaks
+from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.periodic_check import PeriodicCheck
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
-
-    from twisted.logger import Logger
-
-    from cartnet.shop.notifications.tables import AlertRow
-    from cartnet.supervisor.health import ProcessHealth
-    from cartnet.supervisor.problems import Findings
+from cartnet.supervisor.problems import Findings
 
 type SendAlerts = Callable[[Sequence[AlertRow], int], Awaitable[None]]
 

@@ -4,12 +4,13 @@ On macOS, NFS and FAT, SIGKILL does leave the unfinished file in a hidden folder
 the next backup in the same place deletes.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
+import zipfile
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import IO, TYPE_CHECKING
+from pathlib import Path
+from typing import IO
 
 from cartnet.base.disk_room import DiskRoom
 from cartnet.ops.backups.archive import archive_in
@@ -17,11 +18,6 @@ from cartnet.ops.backups.guarded_file import GuardedFile
 from cartnet.ops.errors import ToolError
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.tools.backup.workspace import workspace
-
-if TYPE_CHECKING:
-    import zipfile
-    from collections.abc import Iterator
-    from pathlib import Path
 
 
 @contextmanager

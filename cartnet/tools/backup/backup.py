@@ -1,17 +1,18 @@
 """``cartnet backup``: saves the tables of all groups while the shop is running."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Any, Final
 
 from twisted.internet.task import deferLater
 
 from cartnet.base import versions
 from cartnet.base.disk_room import DiskRoom
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import (
     BackupWriter,
     open_backup,
@@ -28,7 +29,7 @@ from cartnet.ops.backups.running_shop import (
     copy_groups,
 )
 from cartnet.ops.errors import ToolError
-from cartnet.ops.output import count
+from cartnet.ops.output import Progress, count
 from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.client.link import OWN_EXPIRED, THEIRS_EXPIRED, RejectedError
@@ -38,33 +39,28 @@ from cartnet.replication.client.survey import (
     survey,
 )
 from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import Group, Topology
+from cartnet.replication.objects.layout import Table
 from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
 from cartnet.server.pictures import connect_to_replicas
 from cartnet.shop.api.calls import HEARTBEAT
 from cartnet.shop.pictures.names import BUCKETS
+from cartnet.shop.pictures.replicated_store import ReplicatedStore
 from cartnet.tools.backup.archive_file import create_archive
 from cartnet.tools.backup.file_reader import find_shards, open_group
 from cartnet.tools.backup.file_writer import writing_to
 from cartnet.tools.backup.picture_references import describe_missing_from_backup
-from cartnet.tools.backup.picture_sources import read_pictures, replica_folders
+from cartnet.tools.backup.picture_sources import (
+    PictureSource,
+    read_pictures,
+    replica_folders,
+)
 from cartnet.tools.backup.restore import load_group
 from cartnet.tools.backup.working_copy import ShopCopy, TableStore, tables_of
 from cartnet.tools.backup.workspace import workspace
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-    from typing import Any
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.postgres.bulk import BulkDatabase
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.objects.layout import Table
-    from cartnet.shop.pictures.replicated_store import ReplicatedStore
-    from cartnet.tools.backup.picture_sources import PictureSource
+lazy from cartnet.postgres.bulk import BulkDatabase
 
 BATCH_ROWS: Final = 5_000
 

@@ -4,16 +4,17 @@ Only a record counts, never a missing row: see :mod:`cartnet.shop.machines.revoc
 The records are copied too, so that a further restore finds them.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.escapes import one_line
-from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.archive import BackupReader, open_backup
+from cartnet.ops.backups.format import GroupPart
 from cartnet.replication.objects import group as groups
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
@@ -31,15 +32,7 @@ from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX, with_implied_rights
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
 from cartnet.shop.webhooks.tables import WebhookRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-    from pathlib import Path
-
-    from cartnet.ops.backups.archive import BackupReader
-    from cartnet.ops.backups.format import GroupPart
-    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
-
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 _KINDS: Final = {
     LAYOUTS[kind].table.name: kind

@@ -6,16 +6,19 @@ and so does a further copy of it. If the shop is running, it goes on issuing num
 from that series, so the copy starts a new one.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.completeness import require_configured
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import Progress
 from cartnet.ops.replica_files import find_replica_files
 from cartnet.postgres import bulk
 from cartnet.replication.cluster.address import split
+from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.storage.lock import LockHeldError, shared_lock
 from cartnet.server.marker_files import (
     NUMBERS_TO_SKIP,
@@ -40,15 +43,7 @@ from cartnet.tools.backup.pipeline import transfer_shop
 from cartnet.tools.backup.reconcile import interrupt_invoice_series
 from cartnet.tools.backup.taken_names import release_taken_names
 from cartnet.tools.backup.target_shards import add_empty_shards, remove_shard_map
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.replication.cluster.topology import Topology
-    from cartnet.tools.backup.working_copy import ShopCopy
+from cartnet.tools.backup.working_copy import ShopCopy
 
 _STILL_RUNNING: Final = (
     "The source shop is still running: its later changes are not in the copy."

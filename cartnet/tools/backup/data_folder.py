@@ -1,24 +1,18 @@
 """Reads a stopped shop's data folder for ``cartnet restore``."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from pathlib import Path
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.output import Progress
 from cartnet.tools.backup import backup
 from cartnet.tools.backup.dropped import find_losses
 from cartnet.tools.backup.file_writer import temporary_folder
+from cartnet.tools.backup.later_data import LaterData
 from cartnet.tools.backup.order_numbers import is_same_shop
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.tools.backup.later_data import LaterData
 
 
 @contextmanager

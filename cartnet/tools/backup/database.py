@@ -4,35 +4,28 @@ Each table is read back after it was written, and compared with what was sent. T
 module needs the optional PostgreSQL driver, so import it only when it is used.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from tempfile import gettempdir
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.ops.errors import ToolError
-from cartnet.ops.output import count
+from cartnet.ops.output import Progress, count
 from cartnet.postgres import bulk
+from cartnet.replication.cluster.topology import Group, Topology
 from cartnet.replication.objects import group as groups
+from cartnet.replication.objects.layout import Row, Table
 from cartnet.replication.storage import digest
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup.file_writer import add_empty_group, writing_to
 from cartnet.tools.backup.pipeline import Destination
-from cartnet.tools.backup.working_copy import tables_of
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy, TableStore, tables_of
 from cartnet.tools.backup.workspace import workspace
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-
-    from cartnet.ops.output import Progress
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.objects.layout import Row, Table
-    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy, TableStore
 
 PROGRESS_INTERVAL_ROWS: Final = 50_000
 

@@ -4,18 +4,19 @@ Every change to an order is an event in its history. So this module compares the
 histories, and also lists the kinds of event for which it has no name.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from pathlib import Path
+from typing import Final, NamedTuple
 
 import msgspec
 
 from cartnet.base.currencies import Currency, iso_decimals
-from cartnet.ops.backups.archive import open_backup
+from cartnet.ops.backups.archive import BackupReader, open_backup
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.stock_corrections import describe_lines
 from cartnet.shop.checkout.tables import RestockRow
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
@@ -26,18 +27,10 @@ from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.refunds import history, restocks
+from cartnet.shop.refunds.results import RefundedLine
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.withdrawals.tables import WithdrawalRow
 from cartnet.tools.backup.dropped_report import Loss
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-    from pathlib import Path
-
-    from cartnet.ops.backups.archive import BackupReader
-    from cartnet.shop.checkout.commands import RequestedLine
-    from cartnet.shop.refunds.results import RefundedLine
-
 
 _KINDS: Final = {
     "paid": "payment",

@@ -1,7 +1,5 @@
 """Describes the changes of money and goods that a restore leaves out."""
 
-from __future__ import annotations
-
 from collections import Counter
 from datetime import UTC, datetime
 from typing import Final, NamedTuple

@@ -5,21 +5,22 @@ another. The most up-to-date Raft log among the copies holds every write that wa
 acknowledged before copying began.
 """
 
-from __future__ import annotations
-
 import importlib
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import closing, contextmanager
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 from cartnet.base import versions
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.completeness import (
     groups_in_copy_order,
     shards_to_copy,
     with_shards,
 )
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import Progress
 from cartnet.ops.replica_files import copy_live_database
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.cluster.topology import Group, describe_group
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import apply
 from cartnet.replication.storage.database import choose_library
@@ -35,14 +36,6 @@ from cartnet.verification.offline.files import (
 )
 from cartnet.verification.offline.shard_map import query_files, read_shard_map
 from cartnet.verification.report import ReportSection
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterator, Mapping
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.replication.cluster.topology import Group
 
 
 def find_shards(configuration: Configuration) -> tuple[Configuration, set[str]]:

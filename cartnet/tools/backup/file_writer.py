@@ -3,20 +3,21 @@
 The files describe a group that has already been bootstrapped.
 """
 
-from __future__ import annotations
-
 import importlib
 import os
 import shutil
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from tempfile import gettempdir
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base import versions
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import Progress
 from cartnet.ops.rehearsal import write_marker
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.cluster.topology import Group, describe_group
 from cartnet.replication.objects import group as groups
 from cartnet.replication.objects import layout
 from cartnet.replication.raft.messages import HardState
@@ -40,13 +41,6 @@ from cartnet.tools.backup.pipeline import Destination
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline.files import PARTS
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.replication.cluster.topology import Group
 
 FIRST_TERM: Final = 1
 """The Raft term of a new file's log. The first election moves to a higher term."""

@@ -4,19 +4,15 @@ That data is the files that the restore replaces, the bucket's later entries, an
 later backups in the restored file's folder.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, NamedTuple
+from pathlib import Path
+from typing import NamedTuple
 
 from cartnet.tools.backup.carry_over import LaterGroup, read_later_groups
 from cartnet.tools.backup.dropped import find_losses
 from cartnet.tools.backup.dropped_report import Loss, describe_losses
 from cartnet.tools.backup.order_numbers import find_highest_in_backup
 from cartnet.tools.backup.timelines import Timeline
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 
 class _Source(NamedTuple):

@@ -5,21 +5,16 @@ data from before that restore. One restored host would therefore take down a hea
 cluster.
 """
 
-from __future__ import annotations
-
 import socket
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
 from cartnet.replication.raft.quorum import majority
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
 
 CONNECT_SECONDS: Final = 1.0
 CONNECTIONS_MAX: Final = 32

@@ -1,34 +1,39 @@
 """``cartnet restore``, ``backup --list`` and ``backup --verify`` for a bucket."""
 
-from __future__ import annotations
-
 import re
 import time  # noqa: TID251 (commands use the real system)
 import zipfile
 from collections import deque
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import gettempdir
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.config.backups import BUCKET_URL
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import BackupWriter, archive_in, open_backup
 from cartnet.ops.backups.format import read_group_ids
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import Bucket, open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
-from cartnet.ops.backups.offsite.listing import BucketReader, SeveralShops, format_time
+from cartnet.ops.backups.offsite.listing import (
+    BucketReader,
+    SeveralShops,
+    StoredChain,
+    format_time,
+)
 from cartnet.ops.backups.offsite.lost_chains import (
     find_newest_end,
     is_of_second_server,
     list_lost,
     list_other_copies,
 )
-from cartnet.ops.backups.offsite.replay import Replay
+from cartnet.ops.backups.offsite.replay import Outcome, Replay
 from cartnet.ops.errors import ToolError
-from cartnet.ops.output import count
+from cartnet.ops.output import Progress, count
 from cartnet.server.command_reactor import run_reactor
 from cartnet.tools.backup.file_writer import temporary_folder, writing_to
 from cartnet.tools.backup.later_data import LaterData
@@ -36,15 +41,6 @@ from cartnet.tools.backup.own_shop import find_own_shop
 from cartnet.tools.backup.watched_folder import WatchedFolder
 from cartnet.tools.backup.workspace import workspace
 from cartnet.tools.rehearsal import is_rehearsal
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-    from concurrent.futures import Future
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.offsite.listing import StoredChain
-    from cartnet.ops.backups.offsite.replay import Outcome
-    from cartnet.ops.output import Progress
 
 DOWNLOADS_AT_ONCE: Final = 16
 """The number of objects that a restore downloads at the same time."""

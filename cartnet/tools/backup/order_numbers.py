@@ -7,24 +7,19 @@ A restore reads the shop's later backups if they are in the same bucket, or are 
 ``*.backup`` and are in the same folder.
 """
 
-from __future__ import annotations
-
 import zipfile
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.backups.format import UNREADABLE, column, read_group_ids
 from cartnet.ops.errors import ToolError
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
 from cartnet.verification.offline.shard_map import query_files, read_shard_map
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.objects.tables import Tables
 
 _COLUMNS: Final = {"order_counts": "numbers", "takings": "number"}
 """The inventory's columns with order numbers. On PostgreSQL, the counter lags."""

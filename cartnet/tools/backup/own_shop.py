@@ -1,14 +1,17 @@
 """Asks this server's shop for its status, and which off-site backups are its own."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import SLOW_HOST_SECONDS_MAX
+from cartnet.config.configuration import Configuration
+from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.backups.running_shop import RunningShop
 from cartnet.ops.errors import ToolError
+from cartnet.replication.client.group import GroupClient
 from cartnet.replication.client.survey import survey
 from cartnet.replication.replica.status import Status
 from cartnet.shop.api.calls import GET_SHOP_ID, SUPERVISE
@@ -16,14 +19,6 @@ from cartnet.shop.api.sender import send
 from cartnet.tools.backup.backup import connect
 from cartnet.tools.backup.live_shop import is_inventory_running
 from cartnet.tools.backup.upload import DatabaseSource
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.offsite.listing import BucketReader
-    from cartnet.ops.backups.running_shop import RunningShop
-    from cartnet.replication.client.group import GroupClient
 
 type Question = Callable[[Any], Coroutine[Any, Any, OwnShop | None]]
 

@@ -8,12 +8,11 @@ The inventory was copied after the shards, so its copy may be newer. Each featur
 the rules that correct it in its ``reconciliation.py``. This module runs them in order.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
+from cartnet.config.shop import Terms
 from cartnet.shop.checkout import reconciliation as checkouts
 from cartnet.shop.checkout.stock_corrections import Withdrawal, shard_id_of, withdraw
 from cartnet.shop.checkout.tables import (
@@ -36,12 +35,7 @@ from cartnet.shop.refunds import reconciliation as refunds
 from cartnet.shop.restores import rules as reviews
 from cartnet.shop.staff_orders import reconciliation as staff_orders
 from cartnet.shop.swaps import reconciliation as swaps
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.config.shop import Terms
-    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 
 def settle_orders(

@@ -1,19 +1,13 @@
 """Finds the pictures that are in use, but that a backup or a copy lacks."""
 
-from __future__ import annotations
+from collections.abc import Mapping
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-from cartnet.ops.backups.format import MISSING_PICTURES
+from cartnet.ops.backups.format import MISSING_PICTURES, Contents
 from cartnet.shop.catalogue import rules, view
 from cartnet.shop.pictures.names import NAME
 from cartnet.shop.settings.rules import saved
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.ops.backups.format import Contents
-    from cartnet.tools.backup.working_copy import GroupCopy
+from cartnet.tools.backup.working_copy import GroupCopy
 
 PAGE_ITEMS: Final = 1_000
 EXAMPLES_MAX: Final = 10

@@ -1,17 +1,12 @@
 """Reads all pictures of a stopped cluster or a database, for backups and copies."""
 
-from __future__ import annotations
+from collections.abc import Callable, Iterable, Iterator
+from typing import Protocol
 
-from typing import TYPE_CHECKING, Protocol
-
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.shop.pictures.folder import PictureFolder, folder_beside
 from cartnet.shop.pictures.legacy_folder import LegacyFolder
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-
-    from cartnet.config.configuration import Configuration
 
 
 class PictureSource(Protocol):

@@ -12,19 +12,14 @@ into an archive, and leaves reconciling to the restore. ``recover`` reconciles a
 group inside its own file, because it must keep that file's log.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
 
 from cartnet.ops.rehearsal import NOTICE
+from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.objects import group as groups
 from cartnet.tools.backup.working_copy import ShopCopy
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from pathlib import Path
-
-    from cartnet.replication.cluster.topology import Topology
 
 
 class Destination(NamedTuple):

@@ -8,9 +8,8 @@ The rules for the stock are beside their features: see
 :mod:`cartnet.shop.checkout.stock_corrections`.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -22,6 +21,7 @@ from cartnet.base.limits import (
     ORDERS_PER_DAY_MAX,
 )
 from cartnet.base.manual import cite_manual
+from cartnet.config.shop import Terms
 from cartnet.replication.objects import group as groups
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.storage.recovery import index_after_gap
@@ -34,6 +34,7 @@ from cartnet.shop.catalogue.tables import ReloadRow
 from cartnet.shop.checkout import reconciliation as checkouts
 from cartnet.shop.checkout.stock_corrections import Withdrawal, shard_id_of
 from cartnet.shop.documents.rules import keeps_books
+from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import (
@@ -47,13 +48,7 @@ from cartnet.shop.settings.tables import SettingsRow
 from cartnet.shop.staff_orders.machine import BeginStaffOrder
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
 from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.config.shop import Terms
-    from cartnet.shop.machines.restore_reviews import RestoreReviewRow
-    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 DAY_SECONDS: Final = 24 * 3600
 

@@ -1,15 +1,16 @@
 """``cartnet restore --replace``: puts a restored shop in place of the present one."""
 
-from __future__ import annotations
-
 import shutil
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from itertools import count
-from typing import TYPE_CHECKING, Final, NamedTuple
+from pathlib import Path
+from typing import Final, NamedTuple
 
 from cartnet.base.escapes import one_line
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import is_whole_shop_here
 from cartnet.replication.storage.folders import make_folder, sync_folder
@@ -18,12 +19,6 @@ from cartnet.tools.backup.file_writer import writing_to
 from cartnet.tools.backup.ownership import keeping_owners
 from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline.files import PARTS
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
 
 _SHOP_FILES: Final = (
     *(f"*.db{part}" for part in PARTS),

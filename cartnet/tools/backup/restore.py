@@ -6,17 +6,21 @@ after a gap, invoice numbers start a new series, and the order feed gets a new n
 files get a new epoch (generation number), which shuts out the old cluster's replicas.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import AbstractContextManager
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
 from cartnet.base import versions
+from cartnet.config.configuration import Configuration
 from cartnet.config.listeners import check_address_conflicts
 from cartnet.ops import rehearsal
-from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, open_backup
+from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, BackupReader, open_backup
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import Progress
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import apply
 from cartnet.shop.shards.missing_shards import describe_missing
@@ -36,17 +40,7 @@ from cartnet.tools.backup.target_shards import (
     remove_shard_map,
     update_shard_map,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
-    from contextlib import AbstractContextManager
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.archive import BackupReader
-    from cartnet.ops.output import Progress
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 REAL_SHOP_NOTE: Final = """
 Once started, this copy acts as the real shop: it mails customers and makes refunds. To

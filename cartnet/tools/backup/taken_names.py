@@ -1,16 +1,10 @@
 """Resolves usernames that have had accounts on two shards of a copied shop."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.customers import released_names
 from cartnet.shop.shards import rules as shard_map
-
-if TYPE_CHECKING:
-    from cartnet.tools.backup.working_copy import ShopCopy
+from cartnet.tools.backup.working_copy import ShopCopy
 
 
 def release_taken_names(shop: ShopCopy) -> list[str]:

@@ -11,13 +11,13 @@ PostgreSQL has no shard map. There, every shard must be configured, all shards a
 and a lost shard becomes an empty one.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable
 
 from msgspec.structs import replace
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import Group, Topology
 from cartnet.replication.objects.commands import InitGroup
 from cartnet.shop.api.leader_tasks import GROUP_ID_BYTES
 from cartnet.shop.customers import released_names
@@ -26,13 +26,7 @@ from cartnet.shop.shards.missing_shards import describe_missing
 from cartnet.shop.shards.rules import all_shards
 from cartnet.shop.shards.tables import ShardRow
 from cartnet.tools.backup.file_writer import add_empty_group
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.tools.backup.working_copy import ShopCopy
+from cartnet.tools.backup.working_copy import ShopCopy
 
 
 def is_same_cluster(topology: Topology, rows: Iterable[ShardRow]) -> bool:

@@ -7,11 +7,11 @@ has stopped. So two copies whose own changes alternate in time ran on two server
 A clone that ran only while the shop made no such changes looks just like a snapshot.
 """
 
-from __future__ import annotations
-
 import zipfile
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
 from cartnet.ops.backups.archive import open_backup
 from cartnet.ops.backups.format import read_group_ids
@@ -19,10 +19,6 @@ from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.machines.revocations import RevocationRow
 from cartnet.shop.orders.tables import OrderEventRow
 from cartnet.tools.backup.dropped import read_rows
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-    from pathlib import Path
 
 OVERLAP_SECONDS: Final = 60
 """The least overlap that counts, because hosts' clocks differ, and a backup reads its

@@ -1,39 +1,30 @@
 """``cartnet backup --upload``: the child process that writes the off-site backup."""
 
-from __future__ import annotations
-
 import os
 import sys
 import threading
-from contextlib import ExitStack, closing, suppress
+from collections.abc import Callable
+from contextlib import AbstractContextManager, ExitStack, closing, suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
+from cartnet.config.configuration import Configuration
+from cartnet.ops.backups.archive import BackupWriter
 from cartnet.ops.backups.format import column
-from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
+from cartnet.ops.backups.offsite.bucket import Bucket, open_bucket, require_settings
 from cartnet.ops.backups.offsite.child import read_starts
-from cartnet.ops.backups.offsite.log_reader import LeaderChanged
-from cartnet.ops.backups.offsite.source import ReplicaSource
+from cartnet.ops.backups.offsite.log_reader import LeaderChanged, LogReader
+from cartnet.ops.backups.offsite.progress import UploadProgress
+from cartnet.ops.backups.offsite.source import ReplicaSource, Source
 from cartnet.ops.backups.offsite.uploader import Uploader
 from cartnet.ops.errors import ToolError
 from cartnet.server import command_reactor
 from cartnet.server.system_environment import system_environment
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.tools.backup.backup import connect, copy_database_groups
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from contextlib import AbstractContextManager
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.archive import BackupWriter
-    from cartnet.ops.backups.offsite.bucket import Bucket
-    from cartnet.ops.backups.offsite.log_reader import LogReader
-    from cartnet.ops.backups.offsite.progress import UploadProgress
-    from cartnet.ops.backups.offsite.source import Source
-    from cartnet.postgres.bulk import BulkDatabase
+lazy from cartnet.postgres.bulk import BulkDatabase
 
 
 def run(configuration: Configuration) -> None:

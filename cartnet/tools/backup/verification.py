@@ -1,26 +1,18 @@
 """``cartnet backup --verify``: tests a backup by restoring it to a temporary folder."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, open_backup
-from cartnet.ops.backups.format import MISSING_PICTURES
+from cartnet.ops.backups.format import MISSING_PICTURES, Contents
 from cartnet.ops.errors import ToolError
-from cartnet.ops.output import count
+from cartnet.ops.output import Progress, count
 from cartnet.ops.rehearsal import NOTICE
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.tools.backup.restore import restore
 from cartnet.tools.backup.workspace import workspace
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.ops.backups.format import Contents
-    from cartnet.ops.output import Progress
 
 
 def verify(

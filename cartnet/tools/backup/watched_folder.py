@@ -4,20 +4,14 @@ A call into a hung share cannot be interrupted. So each request runs in a daemon
 which is then abandoned.
 """
 
-from __future__ import annotations
-
 import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future, wait
+from pathlib import Path
 from threading import Thread
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from cartnet.ops.backups.offsite.bucket import BucketError, FolderBucket
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-    from pathlib import Path
-
-    from cartnet.ops.backups.offsite.bucket import StoredObject
+from cartnet.ops.backups.offsite.bucket import BucketError, FolderBucket, StoredObject
 
 FOLDER_SILENCE_SECONDS_MAX: Final = 120.0
 """The longest that a command waits for a bucket's folder that makes no progress."""

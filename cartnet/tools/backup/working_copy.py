@@ -1,18 +1,20 @@
 """Working copies of a shop's tables, in one temporary SQLite file per group."""
 
-from __future__ import annotations
-
+from collections.abc import Generator, Iterable, Iterator
 from contextlib import AbstractContextManager, ExitStack
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from pathlib import Path
+from typing import Any, Final, Protocol
 
 import msgspec
 
 from cartnet.ops.backups.completeness import needed_shards
 from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
-from cartnet.replication.objects.commands import TimestampedCommand
+from cartnet.replication.cluster.topology import Group, Topology
+from cartnet.replication.objects.commands import Command, TimestampedCommand
 from cartnet.replication.objects.group import group_id
-from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.replication.objects.layout import LAYOUTS, Row, Table
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.directory import shards_in_use
 from cartnet.shop.assembly.machines import machine_for
@@ -21,15 +23,6 @@ from cartnet.shop.orders.feed_offsets import shards_with_orders
 from cartnet.shop.shards.rules import all_shards
 from cartnet.verification.report import ReportSection
 from cartnet.verification.shop_checks import ReplayedGroup, check_stock
-
-if TYPE_CHECKING:
-    from collections.abc import Generator, Iterable, Iterator
-    from pathlib import Path
-
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.layout import Row, Table
-    from cartnet.replication.objects.machine import CommandResult
 
 BATCH_ROWS: Final = 512
 

@@ -1,19 +1,15 @@
 """Temporary folders for a shop's unencrypted data, which must not be left behind."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import shutil
 import signal
 import threading
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory, gettempdir
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
+from typing import Final
 
 _SUFFIX: Final = ".cartnet-workspace"
 

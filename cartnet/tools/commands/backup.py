@@ -1,7 +1,5 @@
 """``cartnet backup``: writes, verifies and lists backups."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -1,7 +1,5 @@
 """``cartnet certs``: creates the cluster's TLS certificates."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from pathlib import Path

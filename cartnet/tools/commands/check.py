@@ -23,8 +23,6 @@ the shop requires an email address and sends mail, the check places no order. Do
   killed, and remove its products yourself.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from typing import Final

@@ -5,8 +5,6 @@ For the manual:
 Secrets are not printed.
 """
 
-from __future__ import annotations
-
 import argparse
 import io
 import sys

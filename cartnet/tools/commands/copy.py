@@ -1,7 +1,5 @@
 """``cartnet copy``: copies a shop to or from PostgreSQL."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import sys

@@ -1,7 +1,5 @@
 """``cartnet copy-pictures``: copies linked pictures into the shop."""
 
-from __future__ import annotations
-
 import argparse
 from functools import partial
 from typing import Final

@@ -5,8 +5,6 @@ For the manual:
 The exit status is 1 if the reply is an error.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 import time  # noqa: TID251 (commands use the real system)

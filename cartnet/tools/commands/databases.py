@@ -5,8 +5,6 @@ For the manual:
 It also works while the cluster runs.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from typing import Final

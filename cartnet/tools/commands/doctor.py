@@ -34,8 +34,6 @@ the exit status 1.
     doctor then contacts no outside service.
 """
 
-from __future__ import annotations
-
 import argparse
 
 from cartnet.config.configuration import Configuration

@@ -8,8 +8,6 @@ export fails, the command leaves ``FILE`` as it was, and exits with status 1.
 A large catalogue is exported page by page, so the file is not a snapshot.
 """
 
-from __future__ import annotations
-
 import argparse
 from pathlib import Path
 

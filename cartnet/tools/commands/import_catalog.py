@@ -31,8 +31,6 @@ The command gives up after 30 s without progress. If it was interrupted, run it 
   ``--heading-categories`` use the sheet's name in place of a missing heading.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """``cartnet init``: sets up a server for a public shop."""
 
-from __future__ import annotations
-
 import argparse
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The options that several subcommands share, as argparse's parent parsers."""
 
-from __future__ import annotations
-
 import argparse
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """``cartnet recover``: rebuilds a group from one surviving replica."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 import time  # noqa: TID251 (commands use the real system)

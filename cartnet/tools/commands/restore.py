@@ -1,23 +1,19 @@
 """``cartnet restore``: restores a backup."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import time  # noqa: TID251 (commands use the real system)
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.ops.option_types import unix_time
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers, is_bucket
-
-if TYPE_CHECKING:
-    from cartnet.tools.backup.later_data import LaterData
+lazy from cartnet.tools.backup.later_data import LaterData
 
 DESCRIPTION: Final = """\
 Create the files of all replicas from a backup, in a data folder that has no replica

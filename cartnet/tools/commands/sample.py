@@ -6,8 +6,6 @@ For the manual:
 ``--shop`` has added. If that leaves any of the three empty, it closes the shop.
 """
 
-from __future__ import annotations
-
 import argparse
 from functools import partial
 

@@ -1,7 +1,5 @@
 """``cartnet simulate``: simulates a cluster under faults."""
 
-from __future__ import annotations
-
 import argparse
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """``cartnet talk``: an interactive line protocol client, like ``nc``."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import selectors

@@ -5,8 +5,6 @@ For the manual:
 The exit status is 1 if a translation is unusable.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from pathlib import Path

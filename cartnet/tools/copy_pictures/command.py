@@ -1,9 +1,8 @@
 """Runs ``cartnet copy-pictures``, and reports its progress."""
 
-from __future__ import annotations
-
 import sys
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.task import LoopingCall
@@ -20,9 +19,6 @@ from cartnet.tools.copy_pictures.http_get import NotCopied
 from cartnet.tools.http_client import ConsoleClient, console_client, run_and_close
 from cartnet.tools.progress import show, warn
 from cartnet.web.files.upload_limits import HTTP_UPLOADS_PER_ADDRESS_MAX, PICTURES
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
 
 _RESPONSE_SECONDS: Final = 180.0
 """The timeout for a response from the shop.

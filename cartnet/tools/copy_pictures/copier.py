@@ -5,10 +5,9 @@ to it. So ``cartnet copy-pictures`` keeps no state of its own, and can be interr
 any moment.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol
 
 import msgspec
 
@@ -23,9 +22,6 @@ from cartnet.shop.catalogue.calls import (
 from cartnet.shop.pictures.links import in_batches, links_of
 from cartnet.tools.copy_pictures.downloader import DOWNLOADS_AT_ONCE
 from cartnet.tools.copy_pictures.http_get import NotCopied
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 
 
 class Shop(Protocol):

@@ -1,7 +1,5 @@
 """Downloads pictures, with redirects, retries, and the pauses that servers ask for."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass
 from string import punctuation

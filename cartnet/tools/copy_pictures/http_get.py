@@ -1,18 +1,19 @@
 """One HTTP request for a picture, with limits on its size and its duration."""
 
-from __future__ import annotations
-
 from contextlib import closing
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
+from typing import Any, Final, NamedTuple, override
 
 from OpenSSL import SSL
 from service_identity import VerificationError
 from twisted.internet.defer import Deferred
 from twisted.internet.error import DNSLookupError
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.protocol import Protocol, connectionDone
+from twisted.python.failure import Failure
 from twisted.web.client import ResponseDone
 from twisted.web.http import PotentialDataLoss
 from twisted.web.http_headers import Headers
+from twisted.web.iweb import IAgent
 
 import cartnet
 from cartnet.base.escapes import describe_error
@@ -20,11 +21,6 @@ from cartnet.base.http_failures import unwrap_error
 from cartnet.base.limits import UPLOADED_PICTURE_BYTES_MAX
 from cartnet.base.private_networks import PrivateAddress
 from cartnet.shop.pictures.names import SIGNATURE_BYTES, extension_of
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.python.failure import Failure
-    from twisted.web.iweb import IAgent
 
 DOWNLOAD_RESPONSE_SECONDS_MAX: Final = 30.0
 """The longest that ``copy-pictures`` waits for a server to begin its response."""

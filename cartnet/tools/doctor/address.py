@@ -1,17 +1,17 @@
 """Checks the public address: its name, its certificate, and the shop that answers."""
 
-from __future__ import annotations
-
 import errno
 import socket
 import ssl
 import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Generator, Iterator
 from datetime import UTC, datetime
 from functools import partial
 from ipaddress import ip_address
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.output import count
 from cartnet.replication.cluster.address import is_loopback, split
 from cartnet.shop.addresses.mail_addresses import encode_domain
@@ -21,11 +21,6 @@ from cartnet.tools.doctor.http import Response, WebServer, connect_tcp, describe
 from cartnet.tools.doctor.proxy import check_headers, check_metrics, check_websocket
 from cartnet.tools.doctor.shop import identify, local_server
 from cartnet.web.http.connection_info import CONNECTION, ConnectionInfo
-
-if TYPE_CHECKING:
-    from collections.abc import Generator, Iterator
-
-    from cartnet.config.configuration import Configuration
 
 _ADDRESSES_MAX: Final = 4
 """The most IP addresses that are checked for the shop's domain name."""

@@ -1,15 +1,16 @@
 """Checks the off-site backup. The check writes and deletes only a test object."""
 
-from __future__ import annotations
-
 import os
 import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import (
+    Bucket,
     BucketError,
     open_bucket,
     require_settings,
@@ -21,12 +22,6 @@ from cartnet.server.last_upload import MISSED_UPLOAD, MISSED_UPLOAD_WARNING
 from cartnet.tools.backup.own_shop import OwnShop, find_own_shop
 from cartnet.tools.doctor.findings import Finding, Level, failed, ok, warning
 from cartnet.tools.doctor.runner import in_reactor
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.offsite.bucket import Bucket
 
 PROBES: Final = "doctor"
 """The bucket's folder for test objects. Its name can never be a shop's id."""

@@ -1,16 +1,16 @@
 """Runs the checks of ``cartnet doctor``, and prints findings with secrets masked."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys
 from collections import Counter
+from collections.abc import Iterator
 from functools import cache, partial
 from threading import Lock
-from typing import TYPE_CHECKING, Any, Final, NoReturn
+from typing import Any, Final, NoReturn
 from urllib.parse import unquote
 
+from cartnet.config.configuration import Configuration
 from cartnet.config.sections import SECRET_PLACEHOLDER
 from cartnet.ops.output import count
 from cartnet.ops.rehearsal import NOTICE
@@ -22,11 +22,6 @@ from cartnet.tools.doctor.runner import Check, run_checks
 from cartnet.tools.doctor.service_user import explain_unreadable
 from cartnet.tools.rehearsal import is_rehearsal
 from cartnet.web.pages.theme import load_theme
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.config.configuration import Configuration
 
 _LOCAL_CHECKS: Final = ("config", "shop", "disk", "data", "database")
 """The checks that contact nothing outside the shop."""

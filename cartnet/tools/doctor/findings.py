@@ -1,7 +1,5 @@
 """The result of a check, and its line of output."""
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import NamedTuple
 

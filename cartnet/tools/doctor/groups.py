@@ -3,19 +3,15 @@
 The web server tells that only to staff, who cannot log in to a stopped shop.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cartnet.base.timeouts import gather
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
+from cartnet.replication.client.group import GroupClient
 from cartnet.tools.backup.backup import connect
 from cartnet.tools.backup.own_shop import fetch_statuses
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.group import GroupClient
 
 
 async def find_stopped(configuration: Configuration, reactor: Any) -> dict[str, str]:

@@ -4,23 +4,18 @@ Unlike Twisted's HTTP client, the standard library's says why a certificate is n
 valid.
 """
 
-from __future__ import annotations
-
 import socket
+from collections.abc import Callable, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass
+from email.message import Message
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
 import cartnet
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-    from email.message import Message
-
 
 _SILENCE_SECONDS_MAX: Final = 8
 _BODY_BYTES_MAX: Final = 4 * 1024**2

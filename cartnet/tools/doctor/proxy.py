@@ -1,17 +1,12 @@
 """Checks what gets through the proxy at the public address."""
 
-from __future__ import annotations
-
 from http import HTTPStatus
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.tools.doctor.findings import Finding, failed, ok
-from cartnet.tools.doctor.http import describe
-
-if TYPE_CHECKING:
-    from cartnet.tools.doctor.http import WebServer
-    from cartnet.web.http.connection_info import ConnectionInfo
+from cartnet.tools.doctor.http import WebServer, describe
+from cartnet.web.http.connection_info import ConnectionInfo
 
 _UPGRADE: Final = {
     "Connection": "Upgrade",

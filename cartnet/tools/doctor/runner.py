@@ -4,11 +4,10 @@ A name server, a bucket or a network share can block a thread for minutes. So al
 threads are daemons, and are abandoned at the limit.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Coroutine, Iterable, Sequence
 from functools import partial
 from threading import Thread
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, cast
+from typing import Any, Final, NamedTuple, cast
 
 from twisted.internet.defer import Deferred, DeferredQueue
 from twisted.internet.defer import TimeoutError as TimedOut
@@ -16,10 +15,6 @@ from twisted.internet.threads import blockingCallFromThread
 
 from cartnet.base.escapes import describe_exception
 from cartnet.tools.doctor.findings import Finding, failed
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Sequence
-
 
 DOCTOR_SECONDS_MAX: Final = 45
 """A check of ``cartnet doctor`` fails if it has not finished after this long."""

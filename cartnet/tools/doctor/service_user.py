@@ -1,18 +1,14 @@
 """Finds out whether the service can read files, even if root runs the doctor."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import subprocess
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from cartnet.config.configuration import Configuration
 from cartnet.tools.init.service import FOLDER
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
 
 UNIT: Final = Path("/etc/systemd/system/cartnet.service")
 

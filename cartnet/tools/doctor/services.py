@@ -1,12 +1,16 @@
 """Checks the mail server, Stripe and the alerts."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterator
+from typing import Any
 
 from twisted.logger import Logger
 
-from cartnet.base.stripe_api import StripeRefusedError, StripeUnavailableError
+from cartnet.base.stripe_api import (
+    StripeApi,
+    StripeRefusedError,
+    StripeUnavailableError,
+)
+from cartnet.config.configuration import Configuration
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import STRIPE_TEST_MODE, open_stripe
 from cartnet.server.system_environment import system_environment
@@ -22,12 +26,6 @@ from cartnet.tools.doctor.findings import (
     warning,
 )
 from cartnet.tools.doctor.runner import in_reactor
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.base.stripe_api import StripeApi
-    from cartnet.config.configuration import Configuration
 
 
 def check_mail(

@@ -1,21 +1,21 @@
 """Checks the shop on this machine, through its web server."""
 
-from __future__ import annotations
-
 import os
 import socket
 import ssl
 import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 import msgspec
 from prometheus_client.parser import text_string_to_metric_families
 
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import describe_group
 from cartnet.server.marker_files import REFUSAL, read_group_row
@@ -36,11 +36,6 @@ from cartnet.tools.doctor.http import WebServer, connect_tcp, connect_unix, desc
 from cartnet.tools.doctor.runner import in_reactor
 from cartnet.web.http.connection_info import CONNECTION, ConnectionInfo
 from cartnet.web.http.routes import PREFIX
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.config.configuration import Configuration
 
 
 class _Error(msgspec.Struct):

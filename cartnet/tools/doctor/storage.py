@@ -1,22 +1,16 @@
 """Checks the folders on this machine, and PostgreSQL."""
 
-from __future__ import annotations
-
 import os
+from collections.abc import Iterator
 from functools import partial
+from pathlib import Path
 from tempfile import TemporaryFile
-from typing import TYPE_CHECKING
 
+from cartnet.config.configuration import Configuration
 from cartnet.supervisor.disk_space import measure_disk
 from cartnet.tools.doctor.findings import Finding, failed, ok, sentence, warning
 from cartnet.tools.doctor.http import describe
 from cartnet.tools.doctor.runner import Check
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
 
 
 def folder_checks(configuration: Configuration) -> list[Check]:

@@ -1,13 +1,9 @@
 """Generates the Caddyfile, which sets Caddy up as the shop's HTTPS reverse proxy."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from cartnet.replication.cluster.address import join
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 _SITE: Final = """\
 # Caddy obtains and renews the certificate. The domain must point to this server, and

@@ -1,17 +1,16 @@
 """``cartnet init``: writes any missing deployment files, and prints the next steps."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import shlex
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.manual import cite_manual
 from cartnet.base.resources import resource
-from cartnet.config.configuration import load, parse
+from cartnet.config.configuration import Configuration, load, parse
 from cartnet.config.demo_defaults import FILE_NAME
 from cartnet.config.ini_text import decode
 from cartnet.ops.errors import ToolError
@@ -20,11 +19,6 @@ from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.tools import certificates
 from cartnet.tools.init import caddyfile, expect_data, ini_file, service
 from cartnet.tools.init.option_types import parse_domain
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Mapping
-
-    from cartnet.config.configuration import Configuration
 
 _CERTIFICATE_DAYS: Final = 730
 

@@ -1,7 +1,5 @@
 """Sets ``[cluster] expect_data`` once the shop is open, or else advises it."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

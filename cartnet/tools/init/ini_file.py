@@ -1,10 +1,9 @@
 """The text of a new ``cartnet.ini``, and its conversion for several hosts."""
 
-from __future__ import annotations
-
 import re
 from base64 import b32encode
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Sequence
+from typing import Final
 
 from cartnet.base.manual import cite_manual
 from cartnet.config.configuration import parse
@@ -12,9 +11,6 @@ from cartnet.config.ini_text import with_line_feeds
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import join, split
 from cartnet.tools.init.expect_data import PLACEHOLDER
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
 
 _TEMPLATE: Final = """\
 # The configuration of {domain}. docs/reference/configuration.md lists all keys.

@@ -1,7 +1,5 @@
 """Parses the domain and the hosts that are given to ``cartnet init``."""
 
-from __future__ import annotations
-
 import argparse
 from typing import Final
 

@@ -3,18 +3,18 @@
 Each command is safe to repeat.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess
 import time  # noqa: TID251 (commands use the real system)
+from collections.abc import Iterable
 from contextlib import suppress
 from http import HTTPStatus
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.ops import ctl
 from cartnet.ops.backups.offsite.bucket import open_bucket, require_settings
 from cartnet.ops.backups.offsite.encryption import Cipher
@@ -22,11 +22,6 @@ from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import split
 from cartnet.tools.doctor.shop import local_server
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.config.configuration import Configuration
 
 FOLDER: Final = Path("/etc/cartnet")
 """The folder in which the unit file expects the configuration."""

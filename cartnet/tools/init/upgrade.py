@@ -4,8 +4,6 @@ The script runs this module with the new release. The step ``check`` comes befor
 shop is restarted, and the step ``wait`` afterwards.
 """
 
-from __future__ import annotations
-
 import sys
 
 from cartnet.config.configuration import Configuration, load

@@ -1,27 +1,22 @@
 """Injects faults into one replica at a time, using admin commands, and undoes them."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, Literal, Protocol
+from random import Random
+from typing import Any, Final, Literal, Protocol
 
 import msgspec
 from twisted.internet.task import deferLater
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
+from cartnet.config.configuration import Configuration
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
+from cartnet.replication.cluster.topology import Group
 from cartnet.verification.live.observations import InjectedFault, Observations
 from cartnet.verification.offline.files import CannotCheck
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-    from random import Random
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group
 
 MEMBERS_MIN: Final = 3
 """The smallest group to inject faults into. Smaller ones need every replica to work."""

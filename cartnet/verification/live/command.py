@@ -1,25 +1,20 @@
 """The entry point of ``cartnet check --live``."""
 
-from __future__ import annotations
-
 import sys
-from typing import TYPE_CHECKING, Any
+from pathlib import Path
+from typing import Any
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import INTERRUPTED
+from cartnet.ops.operator_login import OperatorPassword
+from cartnet.ops.output import Progress
 from cartnet.server import command_reactor
 from cartnet.verification.live import history_file, page
 from cartnet.verification.live.evaluation import evaluate
+from cartnet.verification.live.observations import Observations
+from cartnet.verification.live.options import LiveOptions
 from cartnet.verification.live.output import AtomicOutput, prepare_output
 from cartnet.verification.live.run import LiveRun
-
-if TYPE_CHECKING:
-    from pathlib import Path
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.operator_login import OperatorPassword
-    from cartnet.ops.output import Progress
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.live.options import LiveOptions
 
 
 def run(

@@ -3,23 +3,19 @@
 The final orders, stock and replica states must agree with the recorded calls.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from cartnet.replication.storage.digest import abbreviate
 from cartnet.verification.live.findings import describe_order
+from cartnet.verification.live.observations import Observations
 from cartnet.verification.workload import models
+from cartnet.verification.workload.history import Operation
 from cartnet.verification.workload.item_reads import ItemRead, item_read
 from cartnet.verification.workload.linearizable import TimedStep
 from cartnet.verification.workload.orders import check_total, is_same_order
-
-if TYPE_CHECKING:
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.workload.history import Operation
 
 
 def check_orders(observations: Observations) -> list[TimedStep]:

@@ -1,8 +1,6 @@
 """Turns the observations of a live check into a report with one line per guarantee."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.ops.output import count
 from cartnet.verification.live import end_state
@@ -15,13 +13,11 @@ from cartnet.verification.live.final_checks import (
     PLACED,
     SERVING,
 )
+from cartnet.verification.live.observations import Observations
 from cartnet.verification.live.outages import Outages
 from cartnet.verification.report import SAFETY, CheckReport
 from cartnet.verification.workload import models, orders, stale_reads
-
-if TYPE_CHECKING:
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.history import Operation
 
 TITLES: Final = {
     **{number: title for number, title in SAFETY.items() if number != "S3"},

@@ -1,26 +1,20 @@
 """The last phase of a live check: liveness checks, final reads and clean-up."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Callable, Coroutine, Mapping
+from typing import Any, Final
 
 from twisted.internet.defer import CancelledError, Deferred, gatherResults
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
 from cartnet.ops.output import count
 from cartnet.verification.live.findings import describe
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.workload.device import Device
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.workload import Workload
+from cartnet.verification.live.observations import Observations
+from cartnet.verification.workload.device import Device
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.workload import Workload
 
 FINAL_PHASE_SECONDS_MAX: Final = 60.0
 """The time allowed for all liveness checks, counted from when the workload stops."""

@@ -1,7 +1,5 @@
 """Collects the violations that a live check finds, without stopping the run."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, override
 

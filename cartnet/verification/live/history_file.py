@@ -1,16 +1,11 @@
 """Writes the history as one JSON object per operation, without passwords or tokens."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any, TextIO
 
 import msgspec
 
-if TYPE_CHECKING:
-    from typing import TextIO
-
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.workload.history import Operation
+from cartnet.verification.live.observations import Observations
+from cartnet.verification.workload.history import Operation
 
 
 def write(observations: Observations, file: TextIO) -> None:

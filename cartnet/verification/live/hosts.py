@@ -1,7 +1,6 @@
 """Connects the workload to a real cluster."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping
 from random import Random
 from typing import TYPE_CHECKING
 
@@ -9,18 +8,14 @@ from twisted.internet import error
 from twisted.internet.endpoints import connectProtocol
 from twisted.internet.protocol import Protocol
 
+from cartnet.base.environment import Environment
+from cartnet.config.configuration import Configuration
 from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.rpc.handshake import Purpose
 from cartnet.server.clients import group_clients
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.replication.rpc.handshake import Purpose
-    from cartnet.verification.workload.workload import HostProvider
+from cartnet.verification.workload.workload import HostProvider
 
 
 class LocalHosts:

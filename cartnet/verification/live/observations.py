@@ -1,19 +1,14 @@
 """Everything that a live check records for its report."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cartnet.verification.live.findings import Findings
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.verification.live.options import LiveOptions
-    from cartnet.verification.workload.history import Operation, OperationHistory
-    from cartnet.verification.workload.scope import Scope
-    from cartnet.verification.workload.watcher import Watcher
+from cartnet.verification.live.options import LiveOptions
+from cartnet.verification.workload.history import Operation, OperationHistory
+from cartnet.verification.workload.scope import Scope
+from cartnet.verification.workload.watcher import Watcher
 
 
 @dataclass

@@ -1,22 +1,16 @@
 """Polls the replicas of a running cluster for their role, term and state digest."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Mapping
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import LoopingCall
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.group import GroupClient
 from cartnet.verification.live.observations import LeaderPeriod, Observations
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.group import GroupClient
 
 POLL_SECONDS: Final = 0.25
 RESPONSE_SECONDS_MAX: Final = 1.0

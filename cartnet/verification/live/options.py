@@ -1,7 +1,5 @@
 """The options of ``check --live``, in a module that is quick to import."""
 
-from __future__ import annotations
-
 import argparse
 import re
 from dataclasses import dataclass

@@ -1,18 +1,14 @@
 """Measures outages: periods in which a Raft group answered no waiting customer."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
+from collections.abc import Mapping
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.workload.history import Operation
+from cartnet.verification.live.observations import Observations
+from cartnet.verification.workload.history import Operation
 
 MAY_NEED_INVENTORY: Final = frozenset({"add_to_cart", "set_quantity"})
 """The calls that may wait for the inventory group, because a balancer asks that group

@@ -1,7 +1,5 @@
 """Writes an output file atomically, so that a failed run leaves the old one intact."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Iterator

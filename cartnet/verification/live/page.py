@@ -1,12 +1,12 @@
 """Renders the report as one self-contained HTML file without scripts."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from html import escape
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet import __version__
 from cartnet.base.limits import CHECK_FINDINGS_SHOWN_MAX
+from cartnet.verification.live.observations import Observations
 from cartnet.verification.live.outages import Outages
 from cartnet.verification.live.statistics import OUTCOMES, CallStatistics, rows
 from cartnet.verification.live.style import CSS
@@ -17,12 +17,7 @@ from cartnet.verification.live.timeline import (
     shape,
     tooltip,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.report import CheckReport, ReportSection
+from cartnet.verification.report import CheckReport, ReportSection
 
 FINDING_CHARACTERS_MAX: Final = 1_500
 

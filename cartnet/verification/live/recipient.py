@@ -1,9 +1,8 @@
 """Makes up the contact details and address that a shop's settings require."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
@@ -13,9 +12,6 @@ from cartnet.shop.addresses.countries import normalise_address
 from cartnet.shop.addresses.model import AddressForm
 from cartnet.shop.settings.entries import OTHER_COUNTRIES
 from cartnet.shop.settings.model import Settings
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
 
 type Call = Callable[[str, dict[str, Any]], Awaitable[msgspec.Raw]]
 

@@ -1,11 +1,10 @@
 """Runs a live check: logs in, runs the workload, and reads the final state."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from datetime import UTC, datetime
 from functools import partial
 from signal import SIG_IGN, signal
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred
@@ -13,6 +12,8 @@ from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 
 from cartnet.base.errors import ApiError
+from cartnet.config.configuration import Configuration
+from cartnet.ops.operator_login import OperatorPassword
 from cartnet.ops.output import count
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.server.command_reactor import STOP_SIGNALS, client_environment
@@ -21,19 +22,13 @@ from cartnet.verification.live.final_checks import FinalPhase
 from cartnet.verification.live.hosts import LocalHosts
 from cartnet.verification.live.observations import Observations
 from cartnet.verification.live.observer import ReplicaObserver
+from cartnet.verification.live.options import LiveOptions
 from cartnet.verification.live.recipient import checkout_arguments
 from cartnet.verification.offline.files import CannotCheck
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.scope import Scope
 from cartnet.verification.workload.workload import Workload
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.operator_login import OperatorPassword
-    from cartnet.verification.live.options import LiveOptions
 
 THINK_SECONDS: Final = 0.2
 STOCK: Final = 200

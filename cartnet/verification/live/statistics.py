@@ -1,14 +1,11 @@
 """The call counts and latencies of a live check."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.history import Operation
 
 OUTCOMES: Final = ("ok", "refused", "nothing", "unknown")
 

@@ -1,7 +1,5 @@
 """The HTML report's style sheet, with light, dark and narrow-screen variants."""
 
-from __future__ import annotations
-
 from typing import Final
 
 CSS: Final = """\

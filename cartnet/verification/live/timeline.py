@@ -3,18 +3,13 @@
 Bars differ in shape as well as colour, and each has a tooltip that describes it.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Iterator
 from html import escape
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.verification.live.history_file import arguments
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.verification.live.observations import Observations
-    from cartnet.verification.workload.history import Operation
+from cartnet.verification.live.observations import Observations
+from cartnet.verification.workload.history import Operation
 
 LIVE_BARS_MAX: Final = 6_000
 """The most operations drawn in a live check's timeline. Fast, successful ones are

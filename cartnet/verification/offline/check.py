@@ -1,15 +1,14 @@
 """Checks every guarantee that can be verified from the replicas' database files."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Collection, Iterator
 
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.output import Progress, count
 from cartnet.ops.replica_files import no_files_error
 from cartnet.replication.cluster.address import split
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.replication.cluster.topology import Group, describe_group
 from cartnet.replication.raft.quorum import majority
 from cartnet.verification import table_checks
 from cartnet.verification.offline import digests
@@ -26,12 +25,6 @@ from cartnet.verification.offline.files import (
 from cartnet.verification.offline.shard_map import read_shard_map
 from cartnet.verification.report import CheckReport, ReportSection
 from cartnet.verification.shop_checks import ReplayedGroup
-
-if TYPE_CHECKING:
-    from collections.abc import Collection, Iterator
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group
 
 
 def run(configuration: Configuration, progress: Progress) -> CheckReport:

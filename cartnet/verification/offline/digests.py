@@ -5,13 +5,12 @@ machines are deterministic, so the missing entries are applied to copies of the 
 database files, and the digests (hashes) of the states are then compared.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
 
 from cartnet.base import versions
 from cartnet.base.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX
+from cartnet.ops.output import Progress
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.quorum import majority
@@ -19,12 +18,7 @@ from cartnet.replication.storage import digest, journal
 from cartnet.replication.storage.apply import apply, migrate
 from cartnet.shop.assembly.machines import machine_for
 from cartnet.verification.offline.files import ReplicaFile, voters
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.ops.output import Progress
-    from cartnet.verification.report import ReportSection
+from cartnet.verification.report import ReportSection
 
 Digests = dict[int, dict[str, list[str]]]
 """Maps a log index, then a state digest, to the replicas that have that digest there.

@@ -4,8 +4,6 @@ The copies are in a temporary directory and may be modified. The originals are n
 modified.
 """
 
-from __future__ import annotations
-
 import importlib
 import shutil
 from collections.abc import Callable, Iterator, Sequence
@@ -13,21 +11,19 @@ from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cartnet.base.escapes import one_line
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import CANNOT_CHECK, ToolError
 from cartnet.ops.replica_files import find_replica_files
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.storage import journal, owner, schema
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.lock import LockHeldError, shared_lock
 from cartnet.replication.storage.owner import Owner, StartError
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.report import ReportSection
+from cartnet.verification.report import ReportSection
 
 PARTS = ("", "-wal", "-journal")
 """The suffixes of a database's files. SQLite recreates the ``-shm`` file itself."""

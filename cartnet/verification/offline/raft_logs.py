@@ -1,7 +1,5 @@
 """Checks that one group's Raft logs are intact and consistent (guarantees S1 to S3)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from heapq import merge
 from itertools import combinations, groupby

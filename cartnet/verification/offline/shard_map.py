@@ -1,29 +1,23 @@
 """Reads the shard map from replica files, to find shards that are not configured."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import copy_live_database
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.shards.rules import all_shards
+from cartnet.shop.shards.tables import ShardRow
 from cartnet.verification.offline.digests import find_intact_file, latest_state
 from cartnet.verification.offline.files import (
     current_files,
     open_copies,
 )
 from cartnet.verification.report import ReportSection
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.shop.shards.tables import ShardRow
 
 
 def read_shard_map(

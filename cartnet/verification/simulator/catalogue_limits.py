@@ -1,16 +1,12 @@
 """Shrinks the catalogue's limits, so that a few items behave like a million."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from random import Random
+from typing import Any, Final
 
-if TYPE_CHECKING:
-    from random import Random
+from twisted.python.monkey import MonkeyPatcher
 
-    from twisted.python.monkey import MonkeyPatcher
-
-    from cartnet.verification.simulator.release_adapter import Importer
+from cartnet.verification.simulator.release_adapter import Importer
 
 _ITEM_BYTES: Final = 200
 """A size in bytes that is just enough for one simulated item.

@@ -2,20 +2,16 @@
 
 # ruff: noqa: N802, A002 - the names are those of Twisted's interfaces.
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.base import DelayedCall
 from twisted.internet.interfaces import IReactorTime
 from zope.interface import implementer
 
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.process import SimulatedProcess
-
+from cartnet.verification.simulator.process import SimulatedProcess
 
 LATE_SECONDS: Final = 1e-9
 """Extra delay for timers on a drifting clock. Without it, rounding could make a timer

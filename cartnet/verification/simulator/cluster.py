@@ -1,14 +1,13 @@
 """A cluster of real replicas in a simulated world, one replica per host."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, cast
+from random import Random
+from typing import Any, Final, cast
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred, maybeDeferred
@@ -16,15 +15,19 @@ from twisted.logger import ILogObserver, LogEvent, Logger, globalLogPublisher
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
+from cartnet.base.environment import Environment
 from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX
+from cartnet.base.logs.loggers import Logs
 from cartnet.base.process_clock import ProcessClock
-from cartnet.config.configuration import parse
+from cartnet.config.configuration import Configuration, parse
 from cartnet.config.placement import ProcessPlan
+from cartnet.config.shop import Terms
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Group, Member, group_of_addresses
 from cartnet.replication.raft.messages import ClusterConfiguration
+from cartnet.replication.replica.replica import Replica
 from cartnet.replication.rpc.requests import Request
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.schema import OWN_TABLES
@@ -39,20 +42,10 @@ from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.shards.follower import ShardMap
 from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
+from cartnet.verification.simulator.release import Release
 from cartnet.verification.simulator.stripe import SHOP_URL, SimulatedStripe
 from cartnet.verification.simulator.world import World
 from cartnet.verification.workload.findings import GuaranteeViolation, Tally
-
-if TYPE_CHECKING:
-    from random import Random
-
-    from cartnet.base.environment import Environment
-    from cartnet.base.logs.loggers import Logs
-    from cartnet.config.configuration import Configuration
-    from cartnet.config.shop import Terms
-    from cartnet.replication.replica.replica import Replica
-    from cartnet.verification.simulator.release import Release
-
 
 SMALL_CONFIGURATION = f"""
 [cluster]

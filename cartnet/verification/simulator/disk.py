@@ -1,7 +1,5 @@
 """Simulated disks: in-memory SQLite with simulated latency and power cuts."""
 
-from __future__ import annotations
-
 import sqlite3
 import weakref
 from collections import deque
@@ -9,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from twisted.internet.base import DelayedCall
 from twisted.internet.defer import Deferred
@@ -17,11 +15,9 @@ from twisted.python.failure import Failure
 
 from cartnet.replication.storage.syncs import SyncFailed
 from cartnet.shop.search.sqlite_index import is_index
+from cartnet.verification.simulator.clock import SimulatedClock
 from cartnet.verification.simulator.process import SimulatedProcess
 from cartnet.verification.workload.findings import GuaranteeViolation
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.clock import SimulatedClock
 
 Job = Callable[[Any], Any]
 Hook = Callable[[str], None]

@@ -2,10 +2,8 @@
 
 # ruff: noqa: N802, N803 - the names are those of Twisted's interfaces.
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from random import Random
 
 from twisted.internet import error
 from twisted.internet.address import IPv4Address
@@ -22,13 +20,9 @@ from zope.interface import implementer
 
 from cartnet.base import limits
 from cartnet.replication.cluster.address import split
+from cartnet.verification.simulator.clock import SimulatedClock
 from cartnet.verification.simulator.network import LinkLayer, NetworkLink
 from cartnet.verification.simulator.transport import SimulatedTransport
-
-if TYPE_CHECKING:
-    from random import Random
-
-    from cartnet.verification.simulator.clock import SimulatedClock
 
 
 class SimulatedNetwork(LinkLayer):

@@ -1,16 +1,13 @@
 """The links between simulated hosts, with their delays, losses and cuts."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Container, Iterable
 from dataclasses import dataclass, field
 from random import Random
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
 
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.clock import SimulatedClock
-    from cartnet.verification.simulator.process import SimulatedProcess
+from cartnet.verification.simulator.clock import SimulatedClock
+from cartnet.verification.simulator.process import SimulatedProcess
 
 Cut = Literal["held", "lost"]
 """What happens to data on a disconnected link. ``held`` delays the data until the link

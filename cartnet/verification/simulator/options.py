@@ -4,8 +4,6 @@ This follows "swarm testing" (Groce et al., 2012): leaving features out at rando
 more bugs than enabling all of them in every run.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, fields, replace
 from pathlib import Path
 from random import Random

@@ -1,7 +1,5 @@
 """A simulated process, which is running, paused or dead."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import Any, Literal

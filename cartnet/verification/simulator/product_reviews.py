@@ -13,31 +13,26 @@ For the manual:
     The count of uploads equals the number of uploaded reviews that have a row.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
+from collections.abc import Iterator
+from typing import Any, Final, NamedTuple, override
+
+from twisted.python.monkey import MonkeyPatcher
 
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.errors import Undelivered
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
+from cartnet.shop.orders.results import Order
 from cartnet.shop.product_reviews import erasure_job
 from cartnet.shop.product_reviews.requests import job
 from cartnet.shop.unsubscribes import job as unsubscribe_job
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import Operation, OperationHistory
 from cartnet.verification.workload.orders import ERASED_USER
 from cartnet.verification.workload.reviewer import SUBSCRIBERS
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from twisted.python.monkey import MonkeyPatcher
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.orders.results import Order
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import Operation, OperationHistory
 
 PAUSE_SECONDS: Final = 0.5
 """The shortened pauses of the jobs, so that they work often amid a run's faults."""

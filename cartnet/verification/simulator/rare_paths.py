@@ -4,13 +4,10 @@ Simulating many seeds should reach every path. ``tests/verification/test_rare_pa
 fails if one of the messages is reworded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
-if TYPE_CHECKING:
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 
 class RarePath(NamedTuple):

@@ -6,8 +6,6 @@ cartnet`` statements are redirected to that package. It runs in the same simulat
 environment as this release.
 """
 
-from __future__ import annotations
-
 import builtins
 import sys
 from collections.abc import Mapping, Sequence

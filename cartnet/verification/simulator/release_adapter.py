@@ -5,32 +5,27 @@ cannot see the difference. If you rename something that the simulator uses on a 
 map the new name to the old one here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import fields, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
+from twisted.internet.defer import Deferred
+from twisted.python.failure import Failure
 
 from cartnet.base import stripe_api
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.base.logs.loggers import Logs
+from cartnet.config.shop import ShopConfig
+from cartnet.replication.client.group import GroupClient
 from cartnet.replication.raft import messages
+from cartnet.replication.raft.messages import PeerMessage
+from cartnet.replication.replica.replica import Replica
 from cartnet.replication.rpc.raft_messages import encode_message
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.syncs import SyncFailed
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.base.logs.loggers import Logs
-    from cartnet.config.shop import ShopConfig
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.replication.replica.replica import Replica
-    from cartnet.shop.accounts.passwords import Hasher
+from cartnet.shop.accounts.passwords import Hasher
 
 Importer = Callable[[str], Any]
 """Imports one of a release's modules by a name such as ``base.errors``."""

@@ -11,13 +11,11 @@ cut off from other members. That minority is healed afterwards, and the time for
 rejoining and for equal tables counts from then.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import succeed
 from twisted.python.failure import Failure
@@ -51,6 +49,7 @@ from cartnet.verification.simulator.faults.starvation import (
 )
 from cartnet.verification.simulator.faults.upgrade_finisher import UpgradeFinisher
 from cartnet.verification.simulator.offsite.backup import SimulatedBackup
+from cartnet.verification.simulator.options import SimulationOptions
 from cartnet.verification.simulator.product_reviews import SimulatedReviews
 from cartnet.verification.simulator.rare_paths import count_rare_paths
 from cartnet.verification.simulator.release import current_module, load
@@ -65,9 +64,6 @@ from cartnet.verification.workload.findings import (
 )
 from cartnet.verification.workload.watcher import SILENCE_SECONDS_MAX
 from cartnet.verification.workload.workload import Workload
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.options import SimulationOptions
 
 BOOTSTRAP_SECONDS_MAX: Final = 10.0
 BOOTSTRAP_FAULTS_SECONDS: Final = 2.0

@@ -1,17 +1,17 @@
 """A simulated Stripe account, with outages and unreliable webhooks."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred, execute
+from twisted.internet.interfaces import IReactorTime
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
     Event,
@@ -27,15 +27,8 @@ from cartnet.base.stripe_api import (
 from cartnet.shop.refunds.failures import SERVER_ERROR_CODE
 from cartnet.verification.simulator.stripe_connection import StripeConnection
 from cartnet.verification.simulator.stripe_disputes import SimulatedDisputes
-from cartnet.verification.simulator.world import EPOCH
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Environment
-    from cartnet.verification.simulator.world import World
-    from cartnet.verification.workload.findings import Tally
-
+from cartnet.verification.simulator.world import EPOCH, World
+from cartnet.verification.workload.findings import Tally
 
 SHOP_URL: Final = "https://shop.invalid"
 

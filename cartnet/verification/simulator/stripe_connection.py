@@ -1,27 +1,20 @@
 """One process's access to the simulated Stripe account."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred, succeed
+from twisted.internet.interfaces import IReactorTime
 
-from cartnet.base.stripe_api import DelayedPayment
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.stripe_api import (
-        Event,
-        NewSession,
-        Session,
-        StripeDispute,
-        StripeRefund,
-    )
-    from cartnet.verification.simulator.stripe import SimulatedStripe
+from cartnet.base.stripe_api import (
+    DelayedPayment,
+    Event,
+    NewSession,
+    Session,
+    StripeDispute,
+    StripeRefund,
+)
+lazy from cartnet.verification.simulator.stripe import SimulatedStripe
 
 
 class StripeConnection:

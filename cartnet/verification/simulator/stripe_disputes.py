@@ -1,20 +1,15 @@
 """The customers' banks, which dispute the payments of the simulated Stripe account."""
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 from msgspec.structs import replace
 
 from cartnet.base.stripe_api import DisputeEvent, StripeDispute, StripeRefusedError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.verification.simulator.world import World
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.world import World
+from cartnet.verification.workload.findings import Tally
 
 INQUIRY_PROBABILITY: Final = 0.15
 """The probability that a bank opens an inquiry as soon as a payment is made."""

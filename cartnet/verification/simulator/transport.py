@@ -2,15 +2,15 @@
 
 # ruff: noqa: N802 - the names are those of Twisted's interfaces.
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from twisted.internet.address import IPv4Address
 from twisted.internet.error import ConnectionAborted, ConnectionDone, ConnectionLost
 from twisted.internet.interfaces import (
     IConsumer,
+    IProducer,
     IProtocol,
     IPushProducer,
     ITCPTransport,
@@ -18,11 +18,7 @@ from twisted.internet.interfaces import (
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
-if TYPE_CHECKING:
-    from twisted.internet.address import IPv4Address
-    from twisted.internet.interfaces import IProducer
-
-    from cartnet.verification.simulator.network import LinkLayer
+from cartnet.verification.simulator.network import LinkLayer
 
 SOCKET_BUFFER_BYTES: Final = 64 * 1024
 """The bytes that fit in a connection's kernel buffers. The sender buffers the rest."""

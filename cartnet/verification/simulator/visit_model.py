@@ -1,13 +1,10 @@
 """A reference model of the counts of visits, written without production code."""
 
-from __future__ import annotations
-
 from collections import Counter
 from datetime import date
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
-if TYPE_CHECKING:
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 SIMULATED_SOURCES: Final = 4
 """The lowered limit on a day's sources, so that short runs exceed it."""

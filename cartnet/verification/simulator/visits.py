@@ -7,29 +7,23 @@ For the manual:
     visits of a web server that has not been killed are stored.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from datetime import date, timedelta
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import Any, Final, cast
+
+import msgspec
+from twisted.python.monkey import MonkeyPatcher
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.visits import tally as visit_tally
+from cartnet.shop.visits.calls import RecordVisitsArgs
 from cartnet.shop.visits.sources import DIRECT, Source
-from cartnet.verification.simulator.visit_model import SIMULATED_SOURCES
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.release_adapter import Importer
+from cartnet.verification.simulator.visit_model import SIMULATED_SOURCES, VisitModel
 from cartnet.verification.simulator.world import EPOCH
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    import msgspec
-    from twisted.python.monkey import MonkeyPatcher
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.visits.calls import RecordVisitsArgs
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.release_adapter import Importer
-    from cartnet.verification.simulator.visit_model import VisitModel
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 HOSTS: Final = ("counter1", "counter2")
 

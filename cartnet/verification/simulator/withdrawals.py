@@ -4,31 +4,25 @@ It checks guarantee W1: every accepted withdrawal is acknowledged by mail, or it
 is listed as undelivered.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred
+from twisted.python.monkey import MonkeyPatcher
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.subscriber_list import SubscriberList
 from cartnet.shop.withdrawals import holds_job, job
 from cartnet.shop.withdrawals.job import WithdrawalsJob
 from cartnet.shop.withdrawals.results import WithdrawalReceipt
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from twisted.python.monkey import MonkeyPatcher
-
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Tally
 
 HOST: Final = "withdrawer"
 OWNER: Final = "owner@shop.example"

@@ -1,7 +1,5 @@
 """The simulated world: hosts whose whole environment is determined by one seed."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable
 from functools import partial

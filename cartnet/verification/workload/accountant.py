@@ -1,19 +1,13 @@
 """A workload client that starts invoice series, issues invoices and reads the books."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final, override
+from collections.abc import Iterable
+from typing import Any, Final, override
 
-from cartnet.verification.workload.caller import WorkloadClient
+from cartnet.verification.workload.caller import ClientContext, WorkloadClient
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 THINK_TIME_FACTOR: Final = 2
 """The mean pause between the accountant's steps, as a multiple of a shopper's."""

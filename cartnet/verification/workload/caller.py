@@ -1,28 +1,23 @@
 """The base workload client, which retries calls and records their outcomes."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from random import Random
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred
 from twisted.internet.task import deferLater
 
 from cartnet.base import versions
+from cartnet.base.environment import Environment
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.base.limits import KEYS_PER_USER_MAX
+from cartnet.replication.client.group import GroupClient
 from cartnet.shop.assembly.definitions import CALLS
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-    from random import Random
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import Operation, OperationHistory
-    from cartnet.verification.workload.scope import Scope
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import Operation, OperationHistory
+from cartnet.verification.workload.scope import Scope
 
 RETRYABLE_CODES: Final = frozenset(
     {"unavailable", "overloaded", "not_leader", "rate_limited"}

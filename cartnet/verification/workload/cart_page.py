@@ -1,15 +1,12 @@
 """A subscription to one cart, like that of a shopper's open browser page."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
-if TYPE_CHECKING:
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
+from cartnet.replication.client.group import GroupClient
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
 
 
 class CartPage:

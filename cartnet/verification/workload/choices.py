@@ -1,17 +1,13 @@
 """A shopper's address, discount code, and shipping and payment methods."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.verification.price_model import days_of, digest_delivery
+from cartnet.verification.workload.caller import WorkloadClient
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.offers import US_ADDRESSES, WELCOME_CODE
 from cartnet.verification.workload.orders import is_by_card
 from cartnet.verification.workload.owner import CODES
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import WorkloadClient
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 ADDRESSES: Final = (
     {"country": "DE", "city": "Berlin", "postcode": "10115"},

@@ -1,25 +1,21 @@
 """A shopper's device, which signs up, logs in and runs random operations."""
 
-from __future__ import annotations
-
 from itertools import cycle
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
+from cartnet.replication.client.group import GroupClient
 from cartnet.verification.workload.caller import (
     CHECKOUT_REPEAT_PROBABILITY,
+    ClientContext,
     WorkloadClient,
 )
 from cartnet.verification.workload.cart_page import CartPage
 from cartnet.verification.workload.choices import CheckoutForm
 from cartnet.verification.workload.findings import LivenessTimeout
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.orders import is_same_order
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 STALE_READ_FRACTION: Final = 0.2
 """The fraction of reads that allow a stale response."""

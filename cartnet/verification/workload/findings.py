@@ -1,7 +1,5 @@
 """Counters for checks, faults and operations, and the exceptions for failed checks."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 

@@ -1,16 +1,12 @@
 """The history of all customer operations, ordered by invocation and return."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 import msgspec
 
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.base.errors import ApiError
+from cartnet.base.errors import ApiError
 
 OperationOutcome = Literal["ok", "refused", "nothing", "unknown"]
 """The outcome of an operation. ``refused``: the shop rejected it. ``nothing``: no

@@ -1,15 +1,11 @@
 """A workload client that runs import jobs, and makes the catalogue grow and shrink."""
 
-from __future__ import annotations
+from typing import Any, Final, override
 
-from typing import TYPE_CHECKING, Any, Final, override
-
+from cartnet.verification.workload.caller import ClientContext
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME, PRICES, InventoryOperator
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 EXTRA_ITEMS: Final = ("0", "F", "G")
 """Imported items that no shopper buys. Their ids are chosen so that some sort before

@@ -1,11 +1,8 @@
 """Extracts prices and stock from responses that list all or some of the items."""
 
-from __future__ import annotations
+from typing import NamedTuple
 
-from typing import TYPE_CHECKING, NamedTuple
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.history import Operation
 
 Table = dict[str, tuple[int, int]]
 """The price and stock of each item."""

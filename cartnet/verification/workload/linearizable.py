@@ -4,8 +4,6 @@ Operations are tried in order of invocation. The search backtracks if it has alr
 reached the same state with the same set of operations.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass
 from typing import Final

@@ -1,7 +1,5 @@
 """The size and features of a workload."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

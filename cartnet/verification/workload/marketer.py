@@ -1,17 +1,13 @@
 """A workload client that runs sales and drops, restricts codes and loads tax tables."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from cartnet.verification.workload import offers
+from cartnet.verification.workload.caller import ClientContext
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME, PRICES
 from cartnet.verification.workload.owner import CODES, TAX_RATES, Owner
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 _RENAME_ATTEMPTS: Final = 10
 

@@ -1,10 +1,14 @@
 """A workload client that confirms payments, and ships, refunds and cancels orders."""
 
-from __future__ import annotations
+from typing import Any, Final, override
 
-from typing import TYPE_CHECKING, Any, Final, override
-
-from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadClient
+from cartnet.verification.workload.caller import (
+    REPEAT_PROBABILITY,
+    ClientContext,
+    WorkloadClient,
+)
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import (
     ORDER_CALLS,
@@ -12,11 +16,6 @@ from cartnet.verification.workload.orders import (
     immutable_fields,
     is_by_card,
 )
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 PAYMENT_CALLS: Final = (
     "confirm_payment",

@@ -6,15 +6,15 @@ outcome may take effect at any time after its invocation, or never. No workload
 sets a stock of ``STOCK_MAX``, so that value stands for stock that is not tracked.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from cartnet.base.limits import STOCK_MAX
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import Operation, OperationHistory
 from cartnet.verification.workload.item_reads import Table, item_read
 from cartnet.verification.workload.linearizable import (
     LinearizabilitySearch,
@@ -24,10 +24,6 @@ from cartnet.verification.workload.linearizable import (
 )
 from cartnet.verification.workload.orders import ORDER_CALLS, count_swaps
 from cartnet.verification.workload.scope import INITIAL_STOCK, Stock
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import Operation, OperationHistory
 
 Lines = tuple[tuple[str, int], ...]
 Cart = tuple[int, Lines]

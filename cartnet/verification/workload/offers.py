@@ -1,14 +1,10 @@
 """Random sales, rules for codes, categories, tax tables and shipping methods."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Sequence
+from random import Random
+from typing import Any, Final
 
 from cartnet.verification.price_model import TableRate
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-    from random import Random
 
 PERCENTAGES: Final = ("60", "25", "25", "12.5", "33.33")
 """Percentages for sales. The first turns one of the workload's prices into another."""

@@ -1,19 +1,16 @@
 """A workload client that changes stock, prices and items while customers shop."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from itertools import count
-from typing import TYPE_CHECKING, Final, override
+from typing import Any, Final, override
 
-from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadClient
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-    from typing import Any
-
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.caller import (
+    REPEAT_PROBABILITY,
+    ClientContext,
+    WorkloadClient,
+)
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 
 NAME: Final = "operator"
 PRICES: Final = (100, 250, 999)

@@ -1,19 +1,14 @@
 """Reads the order feed and checks that each event appears once, in a fixed order."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
-from cartnet.verification.workload.caller import WorkloadClient
+from cartnet.replication.client.interfaces import WatchHandle
+from cartnet.verification.workload.caller import ClientContext, WorkloadClient
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import ERASED_USER
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import WatchHandle
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 SUBSCRIPTION_SECONDS: Final = 3.0
 """The mean time that the reader stays subscribed before it disconnects."""

@@ -3,14 +3,11 @@
 These are invariants O1, O3 and O5.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
-if TYPE_CHECKING:
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import Operation, OperationHistory
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import Operation, OperationHistory
 
 IMMUTABLE_FIELDS: Final = (
     "id",

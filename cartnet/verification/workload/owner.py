@@ -1,16 +1,11 @@
 """A workload client that changes the settings and discount codes while people shop."""
 
-from __future__ import annotations
+from typing import Any, Final, override
 
-from typing import TYPE_CHECKING, Any, Final, override
-
-from cartnet.verification.workload.caller import WorkloadClient
+from cartnet.verification.workload.caller import ClientContext, WorkloadClient
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 THINK_TIME_FACTOR: Final = 10
 """The mean pause between the owner's changes, as a multiple of a shopper's."""

@@ -1,18 +1,12 @@
 """Checks that every group accepts writes after all faults are healed."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.timeouts import gather
 from cartnet.verification.workload.caller import WorkloadClient
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.verification.workload.operator import InventoryOperator
-
+from cartnet.verification.workload.operator import InventoryOperator
 
 COMMITTED_ERROR_CODES: Final = frozenset({"conflict", "not_found"})
 """Errors that the state machine returns, which prove that the write was committed."""

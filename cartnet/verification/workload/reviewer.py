@@ -1,19 +1,13 @@
 """A workload client whose guests consent and review, and that moderates the reviews."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, override
+from collections.abc import Coroutine
+from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather
-from cartnet.verification.workload.caller import WorkloadClient
+from cartnet.verification.workload.caller import ClientContext, WorkloadClient
 from cartnet.verification.workload.choices import ADDRESSES
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
-
-if TYPE_CHECKING:
-    from collections.abc import Coroutine
-
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 SETTINGS: Final = {
     "product_reviews": True,

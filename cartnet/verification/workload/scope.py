@@ -1,7 +1,5 @@
 """The part of a shop that a workload may use."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, Final
 

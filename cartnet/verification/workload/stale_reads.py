@@ -1,16 +1,11 @@
 """Checks that stale reads return only states that really existed."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from typing import TYPE_CHECKING
 
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import Operation, OperationHistory
 from cartnet.verification.workload.item_reads import item_read
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import Operation, OperationHistory
 
 
 def check(history: OperationHistory, tally: Tally) -> None:

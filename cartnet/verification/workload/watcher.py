@@ -1,26 +1,19 @@
 """Subscribers to the catalogue, which rebuild the items at each revision."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from random import Random
+from typing import Any
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import deferLater
 
+from cartnet.base.environment import Environment
 from cartnet.base.limits import WATCH_KEEPALIVE_SECONDS
-from cartnet.verification.workload.item_reads import ItemRead
-
-if TYPE_CHECKING:
-    from random import Random
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.client.watch import Watch
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.item_reads import Table
-    from cartnet.verification.workload.scope import Scope
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.client.watch import Watch
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.item_reads import ItemRead, Table
+from cartnet.verification.workload.scope import Scope
 
 SILENCE_SECONDS_MAX = 2 * WATCH_KEEPALIVE_SECONDS + 2
 """The longest gap between events on a healthy subscription, including failover to

@@ -1,12 +1,14 @@
 """Creates, starts and stops all workload clients of a run."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Protocol
+from collections.abc import Coroutine, Mapping, Sequence
+from random import Random
+from typing import Any, Final, Protocol
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
+from cartnet.replication.client.group import GroupClient
 from cartnet.verification.workload.accountant import Accountant
 from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerks.clerk import Clerk
@@ -18,8 +20,10 @@ from cartnet.verification.workload.clerks.mover import Mover
 from cartnet.verification.workload.clerks.shipper import Shipper
 from cartnet.verification.workload.clerks.swapper import Swapper
 from cartnet.verification.workload.device import Device
+from cartnet.verification.workload.findings import Tally
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.importer import Importer
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.marketer import Marketer
 from cartnet.verification.workload.merchant import Merchant
 from cartnet.verification.workload.operator import InventoryOperator
@@ -28,16 +32,6 @@ from cartnet.verification.workload.owner import Owner
 from cartnet.verification.workload.prober import Prober
 from cartnet.verification.workload.reviewer import Reviewer
 from cartnet.verification.workload.watcher import InventoryWatcher, ItemWatcher, Watcher
-
-if TYPE_CHECKING:
-    from collections.abc import Coroutine, Mapping, Sequence
-    from random import Random
-    from typing import Any
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 ITEM_WATCHER: Final = "item-watcher"
 

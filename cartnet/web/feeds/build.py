@@ -4,35 +4,29 @@ A variant takes missing details from the others, but the inventory lists items b
 temporary database therefore sorts them by group, which needs little memory at any size.
 """
 
-from __future__ import annotations
-
 import sqlite3
 import weakref
+from collections.abc import Iterator
 from contextlib import closing
 from datetime import datetime
 from itertools import groupby, islice
 from tempfile import TemporaryFile
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zoneinfo import ZoneInfo
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import SCAN_ITEMS
+from cartnet.shop.settings.model import Settings
 from cartnet.web.feeds import google
 from cartnet.web.files.shop_client import EXPORT_TIMEOUT_SECONDS
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
 from cartnet.web.pages.identifiers import to_id
 from cartnet.web.pages.item_page import VARIANTS_BY_OPTION_MAX, inherit
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.settings.model import Settings
 
 FEED_EXAMPLES_MAX: Final = 200
 """The most items that the product feed's report names for each problem."""

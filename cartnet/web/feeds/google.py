@@ -40,12 +40,11 @@ the feed cannot be built, its download fails, so Google never receives a partial
     of its own.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Iterator
 from datetime import UTC, date, datetime
 from html import escape
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 from urllib.parse import quote
 from zoneinfo import ZoneInfo
 
@@ -53,15 +52,11 @@ from cartnet.base.categories import category_levels
 from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue import net_content
 from cartnet.shop.pricing.shipping_rules import fits_classes
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.identifiers import public_gtin, to_id, to_sku
 from cartnet.web.pages.structured_data import variant_properties
 from cartnet.web.pages.urls import item_url, picture_url
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.catalogue import DisplayItem
 
 type Reason = Literal[
     "no_picture",

@@ -1,33 +1,26 @@
 """Serves the product feed to anyone, and its report to staff."""
 
-from __future__ import annotations
-
 import math
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 import msgspec
 from twisted.internet.defer import DeferredLock
 from twisted.internet.task import LoopingCall
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.address import client_network
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.feeds.build import Feed
 from cartnet.web.feeds.google import DECLARATION
 from cartnet.web.files.response_stream import ResponseStream
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import HttpCaller, reject_cross_origin
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, HttpCaller, reject_cross_origin
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 FEED_REPORT: Final = "/api/v1/feed-report"
 

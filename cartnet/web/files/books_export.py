@@ -5,22 +5,16 @@ tests are therefore left out. The amounts of documents that were lost when a
 backup was restored go into separate columns.
 """
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import AsyncGenerator, Iterator, Mapping
+from typing import Final
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.errors import ApiError
 from cartnet.shop.books.calls import GET_TAX_REPORT, LIST_DOCUMENTS
 from cartnet.shop.books.results import LedgerPage, TaxReportRow
-from cartnet.web.files.csv_format import escape_cell, parse_flag
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Iterator, Mapping
-
-    from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.csv_format import CsvFormat, escape_cell, parse_flag
+from cartnet.web.files.shop_client import ShopClient
 
 JOURNAL: Final = "/api/v1/documents.csv"
 TAX_REPORT: Final = "/api/v1/tax-report.csv"

@@ -3,25 +3,27 @@
 The spreadsheet modules take several MiB, so they are imported on first use.
 """
 
-from __future__ import annotations
-
 import dataclasses
+from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import closing
 from datetime import datetime
 from io import BytesIO
-from typing import IO, TYPE_CHECKING, Any, Final, get_args
+from typing import IO, Any, Final, get_args
 from zoneinfo import ZoneInfo
 
 import msgspec
 from twisted.internet.defer import DeferredLock
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import LoopingCall
 from twisted.python.failure import Failure
 
 from cartnet.base.currencies import Currency
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.rows.errors import UnreadableFile
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.calls import GET_SHOP_ID
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import LIST_ITEMS
@@ -35,21 +37,17 @@ from cartnet.web.files.csv_format import (
 from cartnet.web.files.file_response import send_file
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.errors import body_of
-from cartnet.web.http.requests import parse_query, read_query, reject_cross_origin
+from cartnet.web.http.requests import (
+    CallDispatcher,
+    parse_query,
+    read_query,
+    reject_cross_origin,
+)
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.base.environment import Environment
-    from cartnet.importer.fields.context import ImportOptions
-    from cartnet.importer.importer import Progress
-    from cartnet.importer.plan.report import Report
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
+lazy from cartnet.importer.fields.context import ImportOptions
+lazy from cartnet.importer.importer import Progress
+lazy from cartnet.importer.plan.report import Report
+lazy from cartnet.web.http.channel import HttpRequest
 
 PARAMETERS: Final = (
     "name",

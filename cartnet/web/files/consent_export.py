@@ -14,26 +14,20 @@ again. Being missing does not mean that an address has unsubscribed: see the nex
 :column Order: The order's number.
 """
 
-from __future__ import annotations
-
+from collections.abc import AsyncGenerator, Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zoneinfo import ZoneInfo
 
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.shop.orders.contacts import fold_email
-from cartnet.web.files.csv_format import escape_cell
+from cartnet.shop.orders.results import Order
+from cartnet.shop.unsubscribes.results import Unsubscribe
+from cartnet.web.files.csv_format import CsvFormat, escape_cell
 from cartnet.web.files.order_export import search_arguments
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.files.unsubscribe_export import read_unsubscribes
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Mapping
-
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.unsubscribes.results import Unsubscribe
-    from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.files.shop_client import ShopClient
 
 CONSENTS: Final = "/api/v1/marketing-consents.csv"
 

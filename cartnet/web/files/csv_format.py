@@ -6,19 +6,15 @@ number or a date. Every cell is quoted, because a program may split rows at othe
 characters besides the file's separator.
 """
 
-from __future__ import annotations
-
 import csv
 import io
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.importer.rows.text import escape_cell as escape_text
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
 
 CSV_TYPE: Final = "text/csv; charset=utf-8"
 

@@ -1,7 +1,5 @@
 """``POST /api/v1/discounts.csv``: creates the discount codes of an uploaded file."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import msgspec

@@ -1,35 +1,32 @@
 """Sends an invoice or a credit note as a PDF file."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.shop.books.calls import GET_DOCUMENT
 from cartnet.shop.documents.pdf.extra import require_pdfs
-from cartnet.shop.documents.pdf.renderer import PDF_TYPE, PdfFailed, file_stem
+from cartnet.shop.documents.pdf.renderer import (
+    PDF_TYPE,
+    PdfFailed,
+    PdfRenderer,
+    file_stem,
+)
 from cartnet.shop.documents.results import Document
 from cartnet.web.files.download_audit import record_download
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import HttpCaller, read_call
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, HttpCaller, read_call
 from cartnet.web.http.responses import respond
 from cartnet.web.http.routes import PREFIX, ROUTES
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.documents.pdf.renderer import PdfRenderer
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 JSON_ROUTE: Final = next(each for each in ROUTES if each.call.name == GET_DOCUMENT.name)
 """The route of ``get_document``. PDF downloads share its parameters and permissions."""

@@ -1,12 +1,14 @@
 """Sends the PDF files of a period's invoices and credit notes as one ZIP file."""
 
-from __future__ import annotations
-
+from collections.abc import AsyncGenerator, Mapping
 from datetime import date
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zipfile import ZipFile, ZipInfo
+
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.calls import GET_RIGHTS
@@ -14,24 +16,15 @@ from cartnet.shop.api.field_types import ORDERS_PER_PAGE_MAX
 from cartnet.shop.books.calls import GET_DOCUMENT
 from cartnet.shop.books.results import LedgerEntry
 from cartnet.shop.documents.pdf.extra import require_pdfs
-from cartnet.shop.documents.pdf.renderer import PdfFailed, file_stem
+from cartnet.shop.documents.pdf.renderer import PdfFailed, PdfRenderer, file_stem
 from cartnet.shop.documents.results import Document
 from cartnet.web.files.books_export import read_ledger
 from cartnet.web.files.download_audit import record_download
 from cartnet.web.files.downloads import name_with_period
 from cartnet.web.files.file_response import send_file
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import read_query, reject_cross_origin
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.shop.documents.pdf.renderer import PdfRenderer
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 
 DOCUMENTS_ZIP: Final = "/api/v1/documents.zip"
 ZIP_TYPE: Final = "application/zip"

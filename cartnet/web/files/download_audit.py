@@ -1,24 +1,17 @@
 """Writes the staff's downloads of orders and documents to the audit log."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from twisted.internet.defer import Deferred
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.shop.accounts.calls import GET_RIGHTS
 from cartnet.shop.api.audit import session_id
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.identity import WHOAMI
+from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import HttpCaller, session_of
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.web.files.shop_client import ShopClient
-    from cartnet.web.http.channel import HttpRequest
 
 
 def record_download(

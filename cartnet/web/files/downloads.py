@@ -1,32 +1,24 @@
 """Serves the staff's exports of orders and documents, and audits them."""
 
-from __future__ import annotations
-
+from collections.abc import AsyncGenerator, Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING
 
 from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.web.files.csv_format import (
     CSV_TYPE,
     FORMAT_PARAMETERS,
     CsvFailureEnding,
+    CsvFormat,
     pop_csv_format,
 )
 from cartnet.web.files.download_audit import record_download
 from cartnet.web.files.file_response import send_file
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import read_query, reject_cross_origin
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable, Mapping
-
-    from twisted.logger import Logger
-
-    from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 
 
 @dataclass(frozen=True)

@@ -5,25 +5,19 @@ notices a body that is shorter than its ``Content-Length``. A file is therefore
 generated before it is sent. Only a slow one is streamed, so that proxies keep waiting.
 """
 
-from __future__ import annotations
-
 import tempfile
+from collections.abc import AsyncGenerator, Callable
 from contextlib import aclosing, closing, suppress
 from io import BytesIO
-from typing import IO, TYPE_CHECKING, Final
+from typing import IO, Final
 
+from twisted.internet.interfaces import IReactorTime
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
+from cartnet.web.files.csv_format import CsvFailureEnding
 from cartnet.web.files.response_stream import WRITE_BYTES, ResponseStream
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.web.files.csv_format import CsvFailureEnding
-    from cartnet.web.http.channel import HttpRequest
+lazy from cartnet.web.http.channel import HttpRequest
 
 DOWNLOAD_PREPARATION_SECONDS_MAX: Final = 20.0
 """An export that is ready within this time is sent with its length. A slower one is

@@ -1,7 +1,5 @@
 """Splits an address line into its street and its house number."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from typing import Final

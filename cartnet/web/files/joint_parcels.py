@@ -1,17 +1,11 @@
 """Puts an order and its additions into one parcel, for the file of addresses."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterable, Mapping, Sequence
 
 from cartnet.shop.orders.holds.kinds import holds_of
+from cartnet.shop.orders.results import Order
 from cartnet.web.files import shipment_orders
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
-
-    from cartnet.shop.orders.results import Order
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.shop_client import ShopClient
 
 
 async def load_partners(shop: ShopClient, orders: Sequence[Order]) -> dict[str, Order]:

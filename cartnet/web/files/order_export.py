@@ -1,24 +1,19 @@
 """``GET /api/v1/orders.csv``: streams the orders of a date range page by page."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import AsyncGenerator, Mapping
 from datetime import date, datetime, time, timedelta
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 from zoneinfo import ZoneInfo
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.orders.calls import FIND_ORDERS
+from cartnet.shop.orders.results import Orders
+from cartnet.web.files.csv_format import CsvFormat
 from cartnet.web.files.order_rows import OrderCsvFormat, payment_moved_to
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Mapping
-
-    from cartnet.shop.orders.results import Orders
-    from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.shop_client import ShopClient
 
 ORDERS_PER_EXPORT_PAGE: Final = 250
 """The number of orders that an export holds in memory at once."""

@@ -1,25 +1,20 @@
 """Formats orders as CSV rows."""
 
-from __future__ import annotations
-
 import json
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Final
+from typing import Final
+from zoneinfo import ZoneInfo
 
 from cartnet.base.contact import Contact, labelled_values
 from cartnet.base.currencies import Currency, format_amount
+from cartnet.shop.orders.results import Order, ShownLine
 from cartnet.shop.overview.sold import is_sale
 from cartnet.shop.refunds.history import MOVED
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.visits.sources import Source
 from cartnet.web.files.csv_format import CsvFormat, escape_cell
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-    from zoneinfo import ZoneInfo
-
-    from cartnet.shop.orders.results import Order, ShownLine
 
 type _MoneyFormat = Callable[[int | None], str]
 

@@ -18,28 +18,22 @@ count.
 :column First order, Last order: The dates of the first and last order in the period.
 """
 
-from __future__ import annotations
-
+from collections.abc import AsyncGenerator, Callable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from zoneinfo import ZoneInfo
 
 from cartnet.base.contact import Contact
 from cartnet.base.currencies import Currency, format_amount
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.orders.calls import FIND_ORDERS
+from cartnet.shop.orders.results import Order
 from cartnet.shop.overview.sold import is_sale
 from cartnet.shop.sessions.users import is_guest
-from cartnet.web.files.csv_format import escape_cell
+from cartnet.web.files.csv_format import CsvFormat, escape_cell
 from cartnet.web.files.order_export import ORDERS_PER_EXPORT_PAGE, search_arguments
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable, Iterator, Mapping
-
-    from cartnet.shop.orders.results import Order
-    from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.shop_client import ShopClient
 
 _FIGURES: Final = (
     *("Orders", "Units", "Refunded units", "Sales", "Refunded", "Sales less refunds"),

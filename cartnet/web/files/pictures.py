@@ -1,19 +1,19 @@
 """The HTTP handlers that upload and serve pictures."""
 
-from __future__ import annotations
-
 import os
 import re
+from collections.abc import Mapping
 from functools import partial
 from hashlib import sha256
 from io import BytesIO
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.shop.pictures.library import NoThumbnail
+from cartnet.shop.pictures.library import NoThumbnail, PictureLibrary
 from cartnet.shop.pictures.names import (
     NAME,
     SIGNATURE_BYTES,
@@ -25,19 +25,12 @@ from cartnet.shop.pictures.names import (
 from cartnet.web.files.response_stream import WRITE_BYTES, send_in_pieces
 from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.files.upload_limits import require_upload_permission
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.errors import HttpStatusError
 from cartnet.web.http.file_cache import FileCache, respond_with_file
-from cartnet.web.http.requests import reject_cross_origin
+from cartnet.web.http.requests import CallDispatcher, reject_cross_origin
 from cartnet.web.http.responses import respond
 from cartnet.web.http.static_file import StaticFile
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.pictures.library import PictureLibrary
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 PICTURE_DOWNLOADS_MAX: Final = 2_000
 """The most picture downloads in flight at one console. Further ones get ``overloaded``.

@@ -6,13 +6,13 @@ process lose its leadership. And a workbook of a few hundred bytes can describe
 gigabytes of cells, in too many ways to detect in advance.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import sqlite3
 import tempfile
-from typing import IO, TYPE_CHECKING, Any, Concatenate, Final
+from collections.abc import Awaitable, Callable
+from datetime import date
+from typing import IO, Any, Concatenate, Final
 
 from cartnet.base.child_process import (
     ChildExited,
@@ -21,18 +21,12 @@ from cartnet.base.child_process import (
     limit_memory,
     serve_calls,
 )
+from cartnet.base.currencies import Currency
 from cartnet.base.escapes import one_line
+from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.plan.import_plan import ImportPlan
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.workbooks import is_workbook
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-    from datetime import date
-
-    from cartnet.base.currencies import Currency
-    from cartnet.importer.fields.context import ImportOptions
-
 
 WORKBOOK_SECONDS_MAX: Final = 60.0
 """A workbook is rejected if opening it takes longer than this."""

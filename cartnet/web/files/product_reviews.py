@@ -1,7 +1,5 @@
 """``POST /api/v1/product-reviews.csv``: publishes the previous shop's reviews."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.base.environment import Environment

@@ -1,16 +1,17 @@
 """``/api/v1/redirects.csv``: uploads and downloads the redirects as a table."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from urllib.parse import urlsplit
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.categories import parse_category_url
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
 from cartnet.importer.uploads.parts import split_into_parts
 from cartnet.shop.redirects.calls import (
     CHECK_REDIRECT_TARGETS,
@@ -24,16 +25,14 @@ from cartnet.shop.redirects.rules import REDIRECTS_MAX, REDIRECTS_PER_CALL_MAX, 
 from cartnet.shop.search.calls import list_categories
 from cartnet.web.files.csv_format import CSV_TYPE, CsvFormat, parse_flag
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import header, read_query, reject_cross_origin
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import (
+    CallDispatcher,
+    header,
+    read_query,
+    reject_cross_origin,
+)
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.shop import ShopConfig
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 _TITLES: Final = ("Redirect from", "Redirect to")
 _STORED_IN_PROCESS_MAX: Final = 2_000

@@ -1,22 +1,17 @@
 """Sends a long response piece by piece, as fast as the client reads it."""
 
-from __future__ import annotations
-
 import socket
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
+from twisted.python.failure import Failure
 from zope.interface import implementer
 
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.python.failure import Failure
-
-    from cartnet.web.files.csv_format import CsvFailureEnding
-    from cartnet.web.http.channel import HttpRequest
+from cartnet.web.files.csv_format import CsvFailureEnding
+lazy from cartnet.web.http.channel import HttpRequest
 
 WRITE_BYTES: Final = 128 * 1024
 """Files are sent in pieces of this size, so that the server does not buffer a whole

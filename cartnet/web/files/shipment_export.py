@@ -1,10 +1,9 @@
 """``GET /api/v1/shipments.csv``: lists parcels for a program that prints labels."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
 from functools import cache
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from babel.core import get_global
 
@@ -14,23 +13,18 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.importer.rows.text import escape_cell, one_line, quoted
 from cartnet.importer.uploads.joint_orders import join_names
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import GET_ITEMS
+from cartnet.shop.catalogue.results import Item
+from cartnet.shop.orders.results import Order
+from cartnet.shop.pricing.results import ShippingOption
 from cartnet.web.files import joint_parcels, shipment_orders
-from cartnet.web.files.csv_format import parse_flag
+from cartnet.web.files.csv_format import CsvFormat, parse_flag
 from cartnet.web.files.house_numbers import split_street
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.pricing.results import ShippingOption
-    from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.shop_client import ShopClient
 
 COLUMNS: Final = (
     *("Order", "Name", "Company", "Address 1", "Address 2", "Street", "House number"),

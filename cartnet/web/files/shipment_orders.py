@@ -1,21 +1,16 @@
 """Finds the orders of a file of shipments, and decides which of them may be shipped."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import AsyncIterator, Collection, Iterable, Sequence
+from typing import Any, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.shop.orders.calls import FIND_ORDERS, GET_ORDER
 from cartnet.shop.orders.holds.kinds import holds_of
 from cartnet.shop.orders.references import parse_order_number
+from cartnet.shop.orders.results import Order, ShippingHold
 from cartnet.shop.orders.tables import PREORDER_HOLDER
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Collection, Iterable, Sequence
-
-    from cartnet.shop.orders.results import Order, ShippingHold
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.shop_client import ShopClient
 
 _NUMBERS_PER_SEARCH: Final = 100
 

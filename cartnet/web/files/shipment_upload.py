@@ -1,33 +1,27 @@
 """``POST /api/v1/shipments.csv``: ships the orders in a label tool's export."""
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.importer.uploads.recipients import Recipient
 from cartnet.shop.orders import packing
 from cartnet.shop.orders.calls import SHIP_ORDER
 from cartnet.shop.orders.references import normalise_tracking
+from cartnet.shop.orders.results import Order
 from cartnet.web.files import shipment_orders
 from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import read_query, reject_cross_origin
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.importer.uploads.shipment_rows import Parcel
-    from cartnet.shop.orders.results import Order
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
+lazy from cartnet.importer.uploads.shipment_rows import Parcel
 
 COLUMN_PARAMETERS: Final = ("order_column", "tracking_column")
 

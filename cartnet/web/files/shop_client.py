@@ -1,27 +1,20 @@
 """Calls the shop on behalf of the user who uploads or downloads a file."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
+lazy from twisted.web.server import Request as HttpRequest
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.calls import GET_RIGHTS
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.assembly.rate_limits import FollowUpCaller
 from cartnet.shop.sessions.users import with_implied_rights
-from cartnet.web.http.requests import HttpCaller, session_of
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.web.server import Request as HttpRequest
-
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.web.http.requests import CallDispatcher
+from cartnet.web.http.requests import CallDispatcher, HttpCaller, session_of
 
 EXPORT_TIMEOUT_SECONDS: Final = 60.0
 """An export that has started is aborted if a group has no leader for this long."""

@@ -1,26 +1,19 @@
 """``POST /api/v1/tax-table``: replaces the tax table with an uploaded file."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.shop.tax_table.calls import STAGE_TAX_RATES, SWITCH_TAX_TABLE
 from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import read_query, reject_cross_origin
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 
 class TaxTableUpload:

@@ -11,24 +11,18 @@ those of the marketing consents. Erasing a guest's data removes the row.
     Unsubscribing again can update it.
 """
 
-from __future__ import annotations
-
 import math
+from collections.abc import AsyncGenerator, Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zoneinfo import ZoneInfo
 
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.unsubscribes.calls import LIST_UNSUBSCRIBES
-from cartnet.web.files.csv_format import escape_cell
+from cartnet.shop.unsubscribes.results import Unsubscribe
+from cartnet.web.files.csv_format import CsvFormat, escape_cell
 from cartnet.web.files.order_export import search_arguments
-
-if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Mapping
-
-    from cartnet.shop.unsubscribes.results import Unsubscribe
-    from cartnet.web.files.csv_format import CsvFormat
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.shop_client import ShopClient
 
 UNSUBSCRIBES: Final = "/api/v1/unsubscribes.csv"
 

@@ -1,9 +1,11 @@
 """Limits which requests may upload files, how large, and how many at once."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from collections.abc import Awaitable, Callable
+from typing import Final
+
+from twisted.internet.interfaces import IReactorTime
+lazy from twisted.web.server import Request
 
 from cartnet.base.counters import decrement
 from cartnet.base.errors import ApiError
@@ -16,15 +18,12 @@ from cartnet.replication.cluster.address import is_loopback
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.web.files.catalogue import require_catalogue_permission
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import HttpCaller, reject_cross_origin, session_of
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.web.server import Request
-
-    from cartnet.web.http.requests import CallDispatcher
+from cartnet.web.http.requests import (
+    CallDispatcher,
+    HttpCaller,
+    reject_cross_origin,
+    session_of,
+)
 
 HTTP_UPLOADS_PER_ADDRESS_MAX: Final = 2
 """The most concurrent uploads from one client address. Loopback is exempt."""

@@ -1,14 +1,13 @@
 """Reads an uploaded table in one step, without blocking the reactor."""
 
-from __future__ import annotations
-
 import io
 import operator
-from typing import TYPE_CHECKING
+from collections.abc import Callable
 
 import msgspec
 
 from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.worker_process import WorkerProcess
 from cartnet.importer.rows.encodings import EncodingSample, parse_encoding
@@ -20,11 +19,6 @@ from cartnet.web.files.plan_runners import (
     WORKBOOK_SECONDS_MAX,
     needs_child,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.base.environment import Environment
 
 
 async def read_upload[T](

@@ -1,18 +1,20 @@
 """One HTTP connection, with limits on its requests and headers on every response."""
 
-from __future__ import annotations
-
 import re
 import tempfile
+from collections.abc import Callable
 from functools import cached_property, lru_cache
 from http import HTTPStatus
 from io import BytesIO
-from typing import TYPE_CHECKING, Any, Final, Protocol, override
+from typing import Any, Final, Protocol, override
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IAddress, IDelayedCall
 from twisted.internet.protocol import connectionDone
 from twisted.python.failure import Failure
 from twisted.web import http, server
+from twisted.web.http_headers import Headers
+from twisted.web.resource import IResource
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
@@ -20,6 +22,7 @@ from cartnet.base.limits import HTTP_BODY_BYTES_MAX
 from cartnet.replication.rpc.direct_write import DirectWriter
 from cartnet.web.http.errors import body_of, status_of
 from cartnet.web.http.origins import ALLOW_ORIGIN, PREFLIGHT_HEADERS, cors_headers
+from cartnet.web.http.proxies import TrustedProxies
 from cartnet.web.http.responses import (
     common_headers,
     encode_headers,
@@ -27,15 +30,6 @@ from cartnet.web.http.responses import (
     respond,
 )
 from cartnet.web.http.routes import OTHER_LABEL
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IAddress, IDelayedCall
-    from twisted.web.http_headers import Headers
-    from twisted.web.resource import IResource
-
-    from cartnet.web.http.proxies import TrustedProxies
 
 HTTP_UPLOAD_SECONDS_MAX: Final = 120.0
 """The connection is closed if a MiB of an upload takes longer than this to arrive."""

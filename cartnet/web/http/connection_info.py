@@ -1,18 +1,13 @@
 """``/connection`` describes how a request arrived, for ``cartnet doctor``."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
 import msgspec
 
 from cartnet.web.http.requests import header, is_proxied
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.web.http.channel import HttpRequest
+lazy from cartnet.web.http.channel import HttpRequest
 
 CONNECTION: Final = "/connection"
 

@@ -1,7 +1,5 @@
 """Session cookies and checks of the ``Origin`` and ``Host`` headers."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, Literal
 

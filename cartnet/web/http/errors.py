@@ -1,7 +1,5 @@
 """Maps API errors to HTTP statuses, headers and JSON bodies."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any, Final

@@ -1,18 +1,14 @@
 """Serves files from memory, before routing, with headers that are serialised once."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.web.http_headers import Headers
 
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.lru import SegmentedLru
 from cartnet.web.http.requests import header
 from cartnet.web.http.responses import encode_headers, respond
-
-if TYPE_CHECKING:
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.static_file import StaticFile
+from cartnet.web.http.static_file import StaticFile
 
 FILE_CACHE_BYTES_MAX: Final = 32 * 1024**2
 """The total size of the assets and small pictures that a web server caches in memory.

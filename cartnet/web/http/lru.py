@@ -1,7 +1,5 @@
 """A cache of limited size that a flood of new keys cannot empty."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from typing import Final
 

@@ -1,16 +1,12 @@
 """Lets the pages of the sites in ``[console] origins`` call the API (CORS)."""
 
-from __future__ import annotations
+from collections.abc import Collection
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.web.server import Request
 
 from cartnet.web.http.cookies import is_cross_origin
 from cartnet.web.http.requests import header
-
-if TYPE_CHECKING:
-    from collections.abc import Collection
-
-    from twisted.web.server import Request
 
 ALLOW_ORIGIN: Final = "Access-Control-Allow-Origin"
 

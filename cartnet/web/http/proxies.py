@@ -1,20 +1,15 @@
 """Trusted reverse proxies, as configured by ``[console] proxies``."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from functools import lru_cache
 from ipaddress import ip_network
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.address import IPv4Address, IPv6Address
+from twisted.internet.interfaces import IAddress
+from twisted.web.http_headers import Headers
 
 from cartnet.replication.cluster.address import parse_ip
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from twisted.internet.interfaces import IAddress
-    from twisted.web.http_headers import Headers
 
 _ADDRESSES_CACHED_MAX: Final = 4_096
 """The most parsed IP addresses to cache. Parsing is slow, and each visitor sends many

@@ -1,33 +1,27 @@
 """Converts an HTTP request's path, query, headers and body into a call."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from collections.abc import Mapping, Sequence
+from typing import Any, Final, Protocol
 from urllib.parse import parse_qsl, unquote_to_bytes
 
 import msgspec
+from twisted.internet.defer import Deferred
+lazy from twisted.web.server import Request as HttpRequest
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.replication.replica.interfaces import Caller
 from cartnet.replication.rpc.field_types import Key
 from cartnet.replication.rpc.requests import Request
 from cartnet.replication.rpc.strict_json import NotJson, parse_strictly
 from cartnet.shop.staff_orders.calls import CREATE_ORDER
 from cartnet.web.http.cookies import TOKEN, is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from twisted.internet.defer import Deferred
-    from twisted.web.server import Request as HttpRequest
-
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.web.http.routes import HttpRoute
+lazy from cartnet.web.http.routes import HttpRoute
 
 _JSON: Final = re.compile(r'application/json\s*(;\s*charset="?utf-8"?\s*)?', re.I)
 _BEARER: Final = re.compile(r"bearer +(\S+)", re.I)

@@ -1,21 +1,15 @@
 """Builds HTTP responses and defines the headers that all of them carry."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping
 from functools import lru_cache
 from http import HTTPStatus
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.web import http
+lazy from twisted.web.http_headers import Headers
 
+from cartnet.base.errors import ApiError
 from cartnet.web.http.errors import body_of, headers_of, status_of
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from twisted.web.http_headers import Headers
-
-    from cartnet.base.errors import ApiError
 
 SECURITY_HEADERS: Final = {
     "Server": "cartnet",

@@ -4,8 +4,6 @@ A route maps an HTTP method and path to a call. The call's arguments come from t
 and then from the query for a GET or from the JSON body otherwise.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final, get_args, get_origin, get_type_hints
 

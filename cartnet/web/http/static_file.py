@@ -1,7 +1,5 @@
 """A file that is served from memory, with gzip compression and an ETag."""
 
-from __future__ import annotations
-
 import gzip
 from dataclasses import dataclass
 from functools import lru_cache

@@ -1,15 +1,11 @@
 """Finds the manual's pages, and puts them in reading order."""
 
-from __future__ import annotations
-
 import re
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
 from cartnet.web.manual.markdown import RenderedMarkdown, render, url_of
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 FOLDERS: Final = {
     "owner": "For shop owners",

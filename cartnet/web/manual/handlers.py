@@ -4,24 +4,19 @@ It needs no login and no data, because readers turn to the manual when they cann
 in, or when part of the shop is down.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from urllib.parse import parse_qsl
 
 from twisted.internet.defer import Deferred, DeferredLock
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.file_cache import respond_with_file
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.manual.site import ManualSite
+lazy from cartnet.web.manual.site import ManualSite
 
 _WAITING_REQUESTS_MAX: Final = 50
 

@@ -4,20 +4,16 @@ The shop's own pages use another dialect (:mod:`cartnet.shop.pages.markdown`), w
 keeps line breaks and gives headings no anchors.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections import Counter
 from dataclasses import dataclass, field
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from urllib.parse import urlsplit
 
 from markdown_it import MarkdownIt
-
-if TYPE_CHECKING:
-    from markdown_it.token import Token
+from markdown_it.token import Token
 
 MANUAL_PATH: Final = "/operator/manual/"
 

@@ -6,23 +6,16 @@ the section has it. A heading or a search word counts most if all its terms occu
 search: "gift card" says much about "sell gift cards", and little about "card fees".
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
+from collections.abc import Iterable, Mapping
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
-from cartnet.web.manual.markdown import MANUAL_PATH
+from cartnet.web.manual.contents import ManualPage
+from cartnet.web.manual.markdown import MANUAL_PATH, Section
 from cartnet.web.manual.spelling import Speller
-from cartnet.web.manual.vocabulary import WORD, Vocabulary
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.web.manual.contents import ManualPage
-    from cartnet.web.manual.markdown import Section
-    from cartnet.web.manual.vocabulary import SearchWords
+from cartnet.web.manual.vocabulary import WORD, SearchWords, Vocabulary
 
 _HITS_MAX: Final = 20
 _EXCERPT_WORDS: Final = 32

@@ -1,10 +1,9 @@
 """Builds the manual's web pages. Everything here blocks, so it runs in a thread."""
 
-from __future__ import annotations
-
 from collections import deque
+from collections.abc import Mapping
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import jinja2
 
@@ -15,9 +14,6 @@ from cartnet.web.manual.contents import FOLDERS, ManualPage, load_pages
 from cartnet.web.manual.markdown import MANUAL_PATH, url_of
 from cartnet.web.manual.search import ManualIndex
 from cartnet.web.manual.vocabulary import SearchWords
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
 
 _SEARCH_CHARACTERS_MAX: Final = 200
 

@@ -1,16 +1,12 @@
 """Corrects the mistyped words of a search, with the manual as the dictionary."""
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Iterable, Iterator
 from difflib import get_close_matches
 from string import ascii_lowercase
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.web.manual.vocabulary import WORD
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
 
 _SHORTEST_WORD: Final = 4
 """The fewest letters of a corrected word, and of each part of a split one."""

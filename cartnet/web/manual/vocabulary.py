@@ -4,17 +4,13 @@ Pages and searches are reduced alike, so "colours" finds "color", and "photo" fi
 "pictures". ``docs/search_words.toml`` has the word lists.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from pathlib import Path
+from typing import Final
 
 import msgspec
 from Stemmer import Stemmer
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 WORD: Final = re.compile(r"[^\W_]+(?:['\N{RIGHT SINGLE QUOTATION MARK}][a-z]+)?")
 

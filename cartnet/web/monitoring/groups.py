@@ -1,19 +1,20 @@
 """Summarises replica statuses per group: leader, quorum, write rate and digests."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base import versions
 from cartnet.base.limits import REVISIONS_BEHIND_MAX
-from cartnet.web.report import GroupReport, ReplicaReport
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.replica.status import Status
-    from cartnet.web.report import DigestResult, OutageCause, Quorum
+from cartnet.replication.cluster.topology import Group
+from cartnet.replication.replica.status import Status
+from cartnet.web.report import (
+    DigestResult,
+    GroupReport,
+    OutageCause,
+    Quorum,
+    ReplicaReport,
+)
 
 COMMIT_WINDOW_SECONDS: Final = 2.0
 """The window over which a group's commit rate is measured."""

@@ -1,27 +1,20 @@
 """The liveness, readiness and metrics endpoints."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Mapping
 from hmac import compare_digest
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import Final, Protocol
 from urllib.parse import parse_qs
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.cookies import is_loopback_host
 from cartnet.web.http.requests import HttpCaller, bearer, header, is_proxied
 from cartnet.web.http.responses import respond
-from cartnet.web.monitoring.metrics import CONTENT_TYPE
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Mapping
-
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.monitoring.metrics import ConsoleMetrics
-    from cartnet.web.report import ClusterReport, OutageCause
-
+from cartnet.web.monitoring.metrics import CONTENT_TYPE, ConsoleMetrics
+from cartnet.web.report import ClusterReport, OutageCause
 
 _OUTAGE_TEXTS: Final[dict[OutageCause, str]] = {
     "no leader": "groups without a leader",

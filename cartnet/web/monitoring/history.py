@@ -3,25 +3,19 @@
 The files are append-only JSON lines. A line truncated by a crash is skipped on reading.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from itertools import groupby, takewhile
+from pathlib import Path
 from statistics import fmean
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet.base.logs.log_file import LogFile
-from cartnet.web.report import Event, HistoryReport, Sample
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Mapping
-    from pathlib import Path
-
-    from cartnet.web.report import ClusterReport
+from cartnet.web.report import ClusterReport, Event, HistoryReport, Sample
 
 HISTORY_SAMPLE_SECONDS: Final = 60
 """The interval between the samples in a console's history."""

@@ -1,16 +1,12 @@
 """Measures this web server's call rate, latency and number of WebSockets."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
+from cartnet.base.errors import Code
 from cartnet.base.logs.latencies import Latencies, milliseconds
 from cartnet.web.report import LoadReport
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-
-    from cartnet.base.errors import Code
 
 LOOP_DELAY_SECONDS: Final = 0.1
 """The interval at which the event loop's delay is sampled."""

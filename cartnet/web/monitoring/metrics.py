@@ -8,11 +8,9 @@ cause the problem ``backup``, and ``cartnet_backup_warnings`` causes ``backup_wa
 ``cartnet_mail_backlog_seconds`` is absent while the inventory has no leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from functools import cache
-from typing import TYPE_CHECKING, Any, Final, get_args
+from typing import Any, Final, get_args
 
 from prometheus_client import (
     CollectorRegistry,
@@ -22,19 +20,14 @@ from prometheus_client import (
     disable_created_metrics,
     generate_latest,
 )
-from prometheus_client.core import GaugeMetricFamily
+from prometheus_client.core import GaugeMetricFamily, Metric
 
+from cartnet.base.errors import Code
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.supervisor.shard_admin import ShardState
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.http.routes import OTHER_LABEL
-from cartnet.web.report import OutageCause
-
-if TYPE_CHECKING:
-    from prometheus_client.core import Metric
-
-    from cartnet.base.errors import Code
-    from cartnet.web.report import ClusterReport
+from cartnet.web.report import ClusterReport, OutageCause
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 

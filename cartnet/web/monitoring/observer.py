@@ -1,18 +1,22 @@
 """Polls all replicas and sends cluster reports to subscribers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS
 from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.replica.interfaces import Sink
 from cartnet.replication.replica.status import Status, not_alive
-from cartnet.supervisor.cluster import demote_stale_leaders
+from cartnet.supervisor.cluster import Cluster, demote_stale_leaders
+from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.maintenance import (
     merge_backups,
     merge_certificates,
@@ -24,21 +28,10 @@ from cartnet.web.monitoring.groups import (
     reasons_not_ready,
     replica_reports,
 )
+from cartnet.web.monitoring.load import LoadMeter
 from cartnet.web.monitoring.stock_check import ConservationPoller
 from cartnet.web.monitoring.timeline import Timeline
-from cartnet.web.report import ClusterReport, Conservation
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.replica.interfaces import Sink
-    from cartnet.supervisor.cluster import Cluster
-    from cartnet.supervisor.health import ProcessHealth
-    from cartnet.web.monitoring.load import LoadMeter
-    from cartnet.web.report import EventKind
+from cartnet.web.report import ClusterReport, Conservation, EventKind
 
 OBSERVE_SECONDS: Final = 0.25
 """The interval between polls of all replicas while an operator is watching."""

@@ -1,22 +1,17 @@
 """Polls the inventory group to check that all stock adds up (guarantee S7)."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet import defer
+from twisted.internet.interfaces import IReactorTime
+from twisted.logger import Logger
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS
+from cartnet.replication.client.interfaces import GroupCalls
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import CONSERVATION
 from cartnet.web.report import Conservation
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-
-    from cartnet.replication.client.interfaces import GroupCalls
 
 STOCK_CHECK_SECONDS: Final = 2.0
 """The interval between checks that stock is conserved."""

@@ -1,22 +1,17 @@
 """Supplies the stock levels for a console's history."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
 from twisted.internet.task import LoopingCall
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.search.calls import GET_STOCK_SUMMARY
 from cartnet.web.monitoring.history import HISTORY_SAMPLE_SECONDS, TOTAL
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.catalogue.cache import CatalogueCache
 
 SUMMARY_SECONDS: Final = HISTORY_SAMPLE_SECONDS / 2
 

@@ -1,21 +1,16 @@
 """Derives a timeline of cluster events by comparing successive status polls."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet.base import versions
+from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.replication.cluster.topology import describe_group
-from cartnet.web.report import Event
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.membership_view import MembershipReport
-    from cartnet.replication.replica.status import State, Status
-    from cartnet.supervisor.shard_admin import ShardSummary
-    from cartnet.web.report import EventKind, GroupReport
+from cartnet.replication.replica.status import State, Status
+from cartnet.supervisor.shard_admin import ShardSummary
+from cartnet.web.report import Event, EventKind, GroupReport
 
 ATTRIBUTION_SECONDS_MAX: Final = 15.0
 """A change in a replica's state is attributed to an admin action if they are at most

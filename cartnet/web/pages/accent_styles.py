@@ -3,8 +3,6 @@
 The content security policy forbids inline styles, so each colour has a file of its own.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.shop.settings.accent import palettes

@@ -1,25 +1,20 @@
 """The HTTP handlers that serve scripts, styles, the icon and the operator's page."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping
 from io import BytesIO
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import unquote
 
 from twisted.internet.defer import DeferredLock, succeed
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.files.response_stream import WRITE_BYTES, send_in_pieces
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.file_cache import FileCache, respond_with_file
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.static_file import StaticFile
-    from cartnet.web.pages.static_files import StaticFiles
+from cartnet.web.http.static_file import StaticFile
+from cartnet.web.pages.static_files import StaticFiles
 
 
 class AssetHandlers:

@@ -12,8 +12,6 @@ rjsmin strips comments and spaces. Neither it nor this module parses JavaScript,
 syntax that either might misread is refused.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Mapping

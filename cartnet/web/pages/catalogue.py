@@ -5,22 +5,25 @@ a day old. Without any, it has status 503 and ``Retry-After``, so that search en
 keep it listed. The checkout always checks the current price and stock.
 """
 
-from __future__ import annotations
-
 from collections import OrderedDict
+from collections.abc import Coroutine
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe, with_timeout
+from cartnet.replication.replica.interfaces import Caller
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.assembly.rate_limits import FollowUpCaller
+from cartnet.shop.api.call import BoundCall
+from cartnet.shop.assembly.rate_limits import CallRateLimits, FollowUpCaller
 from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue import gtin
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.catalogue.results import SalePeriod
@@ -28,19 +31,8 @@ from cartnet.shop.product_reviews.calls import GET_PRODUCT_RATINGS, LIST_PRODUCT
 from cartnet.shop.product_reviews.results import ProductRating
 from cartnet.shop.search.calls import FIND_ITEMS, LIST_CATEGORIES
 from cartnet.shop.search.results import Product
-from cartnet.web.pages.lease import Response
-
-if TYPE_CHECKING:
-    from collections.abc import Coroutine
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.assembly.rate_limits import CallRateLimits
-    from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.web.http.requests import CallDispatcher
-    from cartnet.web.pages.lease import Generation, PageLease
+from cartnet.web.http.requests import CallDispatcher
+from cartnet.web.pages.lease import Generation, PageLease, Response
 
 PAGE_WAIT_SECONDS_MAX: Final = 4.0
 """The longest that a shop page waits for the catalogue. After that, the page is served

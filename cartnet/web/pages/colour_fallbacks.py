@@ -8,8 +8,6 @@ while it is blank. ``css/base.css`` declares the toggles, and every ``color-sche
 that names one scheme sets them too.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,15 +1,9 @@
 """Builds a content page that staff have written, such as the shop's terms of sale."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.shop.pages.calls import GET_PAGE
 from cartnet.web.pages.templates import Page
 from cartnet.web.pages.urls import page_url
-
-if TYPE_CHECKING:
-    from cartnet.web.pages.storefront import Visit
+lazy from cartnet.web.pages.storefront import Visit
 
 
 async def content_page(visit: Visit, slug: str) -> Page:

@@ -3,18 +3,12 @@
 An item waits for as long as it has ``available_from``, so pages need no clock.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING
 from zoneinfo import ZoneInfo
 
 from cartnet.base.i18n import _, format_weekday_and_time
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.web.pages.catalogue import DisplayItem
+from cartnet.web.pages.catalogue import DisplayItem
 
 
 def earliest_time(variants: Iterable[DisplayItem]) -> int:

@@ -1,12 +1,9 @@
 """The ids and barcodes by which Google matches the product feed with the pages."""
 
-from __future__ import annotations
-
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from cartnet.web.pages.catalogue import DisplayItem
+from cartnet.web.pages.catalogue import DisplayItem
 
 _ID_LENGTH: Final = 50
 

@@ -1,10 +1,9 @@
 """The page of an item, with its pictures, description, variants and reviews."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Sequence
 from operator import attrgetter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -14,7 +13,12 @@ from cartnet.base.excerpts import shorten_at_word
 from cartnet.shop.catalogue.calls import GET_ITEM, GET_ITEMS
 from cartnet.shop.search.calls import FIND_ITEMS, RESULTS_PER_PAGE_MAX
 from cartnet.shop.settings.option_aliases import resolve_aliases
-from cartnet.web.pages.catalogue import DisplayItem, DisplayItems, is_outage
+from cartnet.web.pages.catalogue import (
+    CatalogueReader,
+    DisplayItem,
+    DisplayItems,
+    is_outage,
+)
 from cartnet.web.pages.drops import earliest_time
 from cartnet.web.pages.lists.listings import breadcrumbs
 from cartnet.web.pages.option_filters import Swatches
@@ -25,12 +29,7 @@ from cartnet.web.pages.structured_data import breadcrumb_list, product_data
 from cartnet.web.pages.templates import Link, Page
 from cartnet.web.pages.urls import item_url, picture_url, with_query
 from cartnet.web.pages.variants import VariantChoice
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.web.pages.catalogue import CatalogueReader
-    from cartnet.web.pages.storefront import Visit
+lazy from cartnet.web.pages.storefront import Visit
 
 DESCRIPTION_CHARACTERS_SHOWN: Final = 200
 """Longer descriptions are cut after a word, to at most this length, for the head."""

@@ -11,29 +11,25 @@ because the browser fills in such numbers. On PostgreSQL, that exception covers 
 changes that orders make.
 """
 
-from __future__ import annotations
-
 import math
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from twisted.internet.defer import Deferred, race
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe, with_timeout
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.assembly.definitions import ROUTED
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.calls import GET_PAGE_REVISION
 from cartnet.shop.catalogue.page_revision import PageRevision
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.http.lru import SegmentedLru
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.catalogue.cache import CatalogueCache
-    from cartnet.shop.settings.cache import SettingsCache
 
 PAGE_LEASE_SECONDS: Final = 0.75
 """A web server serves cached pages for this long after it has asked the inventory

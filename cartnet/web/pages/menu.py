@@ -1,9 +1,8 @@
 """Builds the header's menu from the owner's links and the catalogue's categories."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from unicodedata import east_asian_width
 
 from cartnet.base.categories import (
@@ -17,13 +16,9 @@ from cartnet.shop.redirects.calls import FIND_REDIRECT
 from cartnet.shop.redirects.paths import path_of
 from cartnet.shop.search.calls import LIST_CATEGORIES
 from cartnet.shop.settings.entries import MenuLink
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.catalogue import CatalogueReader
 from cartnet.web.pages.urls import page_url
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.catalogue import CatalogueReader
 
 _SUBCATEGORIES_SHOWN: Final = 12
 

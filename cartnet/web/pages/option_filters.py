@@ -1,25 +1,20 @@
 """The checkboxes that filter a list by options such as size, and colour swatches."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Mapping
 from functools import cache, lru_cache
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.search.calls import OPTION_FILTERS_MAX, OptionFilter
+from cartnet.shop.search.results import OptionValues
 from cartnet.shop.search.size_order import SizeOrder
+from cartnet.shop.settings.entries import OptionAlias, Swatch
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.option_aliases import resolve_aliases
+from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.urls import OPTIONS_SEPARATOR
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.shop.search.results import OptionValues
-    from cartnet.shop.settings.entries import OptionAlias, Swatch
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.catalogue import DisplayItem
 
 
 class Swatches:

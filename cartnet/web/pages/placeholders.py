@@ -3,8 +3,6 @@
 ``placeholderImage`` in ``js/shop/components.js`` draws the same patterns in the cart.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 SHAPES: Final = (

@@ -1,8 +1,7 @@
 """Builds the notes on tax, shipping and delivery times that appear below prices."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from cartnet.base.currencies import Currency
 from cartnet.base.i18n import _, current_locale, format_money, format_percent
@@ -12,13 +11,9 @@ from cartnet.shop.pricing.quote import quote
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.pricing.shipping_rules import can_carry, surcharge_for
 from cartnet.shop.pricing.tax import home_of
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.settings.entries import ShippingMethod
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.catalogue import DisplayItem
+from cartnet.shop.settings.entries import ShippingMethod
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.catalogue import DisplayItem
 
 
 class _Rate(NamedTuple):

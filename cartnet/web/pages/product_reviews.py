@@ -3,10 +3,9 @@
 Both are optional parts of a page, which it leaves out if they cannot be read quickly.
 """
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from decimal import ROUND_HALF_UP, Decimal
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 from urllib.parse import urlencode
 
 import msgspec
@@ -18,14 +17,10 @@ from cartnet.shop.product_reviews.calls import (
     LIST_PRODUCT_REVIEWS,
     ReviewsCursor,
 )
+from cartnet.shop.product_reviews.results import ProductRating, ProductReview
+from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.urls import item_url
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.product_reviews.results import ProductRating, ProductReview
-    from cartnet.web.pages.catalogue import DisplayItem
-    from cartnet.web.pages.storefront import Visit
+lazy from cartnet.web.pages.storefront import Visit
 
 
 class ReviewsPage(NamedTuple):

@@ -4,9 +4,9 @@ A redirect has status 301, and can take a second to reach every web server. An u
 address gets 503 while the inventory is unavailable.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Awaitable
+from re import Match
+from typing import NamedTuple
 from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
 from cartnet.base.categories import parse_category_url
@@ -24,20 +24,14 @@ from cartnet.shop.redirects.listings import (
 )
 from cartnet.shop.redirects.paths import digest_of, handles_in, path_of, to_ascii
 from cartnet.shop.search.calls import list_categories
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.visits.sources import SOURCE_PARAMETERS
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import header
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.arrivals.own_site import is_own_site
-from cartnet.web.pages.catalogue import PAGE_WAIT_SECONDS_MAX
+from cartnet.web.pages.catalogue import PAGE_WAIT_SECONDS_MAX, CatalogueReader
 from cartnet.web.pages.urls import item_url
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
-    from re import Match
-
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.pages.catalogue import CatalogueReader
 
 
 class Moved(NamedTuple):

@@ -1,17 +1,12 @@
 """Chooses the other products of a category that an item's page shows."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zlib import crc32
 
 from cartnet.base.categories import category_path
 from cartnet.shop.search.calls import FIND_ITEMS
-from cartnet.web.pages.catalogue import DisplayItems
-
-if TYPE_CHECKING:
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.catalogue import CatalogueReader, DisplayItem
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.catalogue import CatalogueReader, DisplayItem, DisplayItems
 
 RELATED_PRODUCTS_MAX: Final = 4
 """The most products of the same category that an item's page shows."""

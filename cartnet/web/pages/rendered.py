@@ -1,21 +1,16 @@
 """Caches rendered pages, so that an up-to-date page is served without API calls."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from functools import lru_cache
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from urllib.parse import urlencode
 
+from cartnet.shop.settings.model import Settings
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.file_cache import CachedResponse
+from cartnet.web.http.static_file import StaticFile
 from cartnet.web.pages import urls
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.static_file import StaticFile
 
 RENDERED_PAGES_BYTES_MAX: Final = 32 * 1024 * 1024
 """The total size of the rendered pages that a web server keeps. Those that were served

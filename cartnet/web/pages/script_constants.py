@@ -10,8 +10,6 @@ Browsers cache the module like any other asset, and anyone can read it. A value 
 therefore be public, and the same in every process of a release.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

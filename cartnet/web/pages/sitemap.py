@@ -1,30 +1,24 @@
 """Serves ``robots.txt``, and a sitemap index with its parts (sitemaps.org, 0.9)."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Awaitable, Callable, Mapping
 from html import escape
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.categories import category_levels, category_url
 from cartnet.base.errors import ApiError
 from cartnet.shop.pages.calls import LIST_PAGES
 from cartnet.shop.search.calls import LIST_ITEM_IDS, list_categories
-from cartnet.web.http.requests import HttpCaller, header
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, HttpCaller, header
 from cartnet.web.http.responses import respond
 from cartnet.web.http.static_file import StaticFile
 from cartnet.web.pages.catalogue import CatalogueReader
 from cartnet.web.pages.storefront import outage_response
 from cartnet.web.pages.urls import OFFERS_PATH, item_url, origin, page_url
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 SITEMAP_CATEGORIES_MAX: Final = 5_000
 """The most categories in the sitemap. Crawlers find any others by following links."""

@@ -4,15 +4,13 @@ Asset URLs contain a hash of all assets, so browsers can cache them indefinitely
 never mix two releases. Pages refer to that hash and are revalidated on every request.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from functools import cache
 from hashlib import sha256
 from html import escape
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet import __version__
 from cartnet.base.environment import OutsideAccess
@@ -34,9 +32,7 @@ from cartnet.web.pages.bundles import (
 )
 from cartnet.web.pages.colour_fallbacks import add_colour_fallbacks
 from cartnet.web.pages.script_constants import constants_module
-
-if TYPE_CHECKING:
-    from cartnet.web.pages.theme import Theme
+from cartnet.web.pages.theme import Theme
 
 STATIC: Final = "/static/"
 """The URL prefix of assets in the pages' source."""

@@ -1,13 +1,13 @@
 """The HTTP handlers of the shop's pages, including their error pages."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.base.path_segments import decode_segment
@@ -17,10 +17,14 @@ from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.page_revision import PageCaller
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.pages.routes import MarkdownCache
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.model import Settings
+from cartnet.shop.visits.tally import VisitTally
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.cookies import session_from_cookies
 from cartnet.web.http.errors import headers_of
 from cartnet.web.http.lru import SegmentedLru
-from cartnet.web.http.requests import HttpCaller, bearer, header
+from cartnet.web.http.requests import CallDispatcher, HttpCaller, bearer, header
 from cartnet.web.http.responses import respond
 from cartnet.web.http.static_file import StaticFile
 from cartnet.web.pages import urls
@@ -28,10 +32,12 @@ from cartnet.web.pages.arrivals.counter import ArrivalCounter, is_reload
 from cartnet.web.pages.catalogue import (
     RECENT_RESULT_WAIT_SECONDS,
     CatalogueReader,
+    PageCaching,
     RecentResults,
 )
 from cartnet.web.pages.content_page import content_page
 from cartnet.web.pages.item_page import item_page
+from cartnet.web.pages.lease import Generation
 from cartnet.web.pages.lists.listings import (
     category_index,
     category_page,
@@ -39,7 +45,7 @@ from cartnet.web.pages.lists.listings import (
     offers_page,
     search_page,
 )
-from cartnet.web.pages.menu import read_menu
+from cartnet.web.pages.menu import MenuEntry, read_menu
 from cartnet.web.pages.redirects import Moved, find_redirect, or_redirect, send_redirect
 from cartnet.web.pages.rendered import (
     RENDERED_PAGES_BYTES_MAX,
@@ -47,21 +53,7 @@ from cartnet.web.pages.rendered import (
     RenderedPage,
     address_of,
 )
-from cartnet.web.pages.templates import Page
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping, Sequence
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.model import Settings
-    from cartnet.shop.visits.tally import VisitTally
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
-    from cartnet.web.pages.catalogue import PageCaching
-    from cartnet.web.pages.lease import Generation
-    from cartnet.web.pages.menu import MenuEntry
-    from cartnet.web.pages.templates import Templates
+from cartnet.web.pages.templates import Page, Templates
 
 PAGE_RETRY_AFTER_SECONDS: Final = 30
 """The ``Retry-After`` of a shop page or sitemap during an outage."""

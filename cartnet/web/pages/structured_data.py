@@ -1,25 +1,20 @@
 """Describes products and breadcrumbs in the schema.org vocabulary, for JSON-LD."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Sequence
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue import net_content
+from cartnet.shop.product_reviews.results import ProductRating
+from cartnet.shop.settings.model import Settings
+from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.drops import iso_time
 from cartnet.web.pages.identifiers import public_gtin, to_id, to_sku
+from cartnet.web.pages.templates import Link
 from cartnet.web.pages.unit_prices import UNITS
 from cartnet.web.pages.urls import item_url, picture_url
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.product_reviews.results import ProductRating
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.catalogue import DisplayItem
-    from cartnet.web.pages.templates import Link
 
 VARIANTS_DESCRIBED_MAX: Final = 24
 """The most variants in the structured data of one page. Every variant is also described

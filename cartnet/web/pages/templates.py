@@ -1,11 +1,10 @@
 """The Jinja2 environment for the templates in ``web_console/templates``."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, MutableMapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date
 from functools import lru_cache, partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
+from typing import Any, Final, NamedTuple, override
 
 import jinja2
 import msgspec
@@ -18,13 +17,14 @@ from cartnet.base.limits import STOCK_MAX
 from cartnet.base.translations import catalogue_for
 from cartnet.shop.addresses.countries import address_form, country_codes
 from cartnet.shop.catalogue.view import LOW_STOCK_MAX
+from cartnet.shop.settings.model import Settings
 from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.drops import available_text, iso_time
 from cartnet.web.pages.menu import MenuEntry, one_row_breakpoint
 from cartnet.web.pages.option_filters import Swatches
 from cartnet.web.pages.placeholders import placeholder
 from cartnet.web.pages.script_constants import CONSTANTS
-from cartnet.web.pages.static_files import STATIC
+from cartnet.web.pages.static_files import STATIC, StaticFiles
 from cartnet.web.pages.unit_prices import content_text, unit_price
 from cartnet.web.pages.urls import (
     all_products_url,
@@ -33,12 +33,6 @@ from cartnet.web.pages.urls import (
     item_url,
     picture_url,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, MutableMapping, Sequence
-
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.static_files import StaticFiles
 
 CARDS_CACHED_MAX: Final = 1_024
 """The most rendered product cards that a web server keeps. Cards are most of the work

@@ -1,7 +1,5 @@
 """Loads a theme: a style sheet, fonts, pictures, and HTML for the pages' slots."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

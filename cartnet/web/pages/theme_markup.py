@@ -1,7 +1,5 @@
 """Checks a theme's CSS and HTML. Each mistake is a ValueError that names its line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container
 from html import escape

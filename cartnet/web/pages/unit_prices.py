@@ -4,20 +4,15 @@ The base units are those of Directive 98/6/EC, article 2(b), and the piece.
 ``js/shop/items/unit_prices.js`` writes the same texts when a price changes.
 """
 
-from __future__ import annotations
-
 import math
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Callable
+from typing import Final, NamedTuple
 
 from cartnet.base.arithmetic import divide
 from cartnet.base.i18n import _, format_number, ngettext
 from cartnet.base.limits import PRICE_MAX
 from cartnet.shop.catalogue import net_content
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.shop.catalogue.results import Item
+from cartnet.shop.catalogue.results import Item
 
 
 class Unit(NamedTuple):

@@ -1,22 +1,17 @@
 """The addresses of the shop's pages and pictures."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 from urllib.parse import parse_qsl, quote, urlencode
 
 from cartnet.base.categories import category_url
 from cartnet.base.errors import ApiError
 from cartnet.base.path_segments import encode_segment
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.settings.model import Settings
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import header, is_proxied
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.config.shop import ShopConfig
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.http.channel import HttpRequest
 
 _HOST: Final = re.compile(r"([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
 

@@ -10,23 +10,17 @@ Options are chosen separately only if the product has at most 500 variants, all 
 same option names and each with its own values. Otherwise the variants form one list.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from math import prod
-from typing import TYPE_CHECKING
 
 from cartnet.base.folded_text import fold_option
 from cartnet.base.i18n import _
 from cartnet.base.spellings import filter_name
 from cartnet.shop.search.size_order import SizeOrder, main_sizes
+from cartnet.web.pages.catalogue import DisplayItem
 from cartnet.web.pages.urls import item_url
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.web.pages.catalogue import DisplayItem
 
 
 @dataclass(frozen=True)

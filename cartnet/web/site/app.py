@@ -1,28 +1,34 @@
 """The Klein application: routes for the API, pages, files and monitoring."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Coroutine, Mapping
 from functools import cache, partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 from urllib.parse import quote, unquote, unquote_to_bytes
 
 import msgspec
 from klein import Klein
 from twisted.internet.defer import Deferred, DeferredLock, ensureDeferred, fail, succeed
+from twisted.logger import Logger
 from twisted.python.failure import Failure
+from twisted.web.resource import IResource
 from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.calls import LOGOUT
 from cartnet.shop.accounts.results import Session
 from cartnet.shop.api.identity import Whoami
+from cartnet.shop.documents.pdf.renderer import PdfRenderer
 from cartnet.shop.payments.stripe.objects import STRIPE_WEBHOOK
+from cartnet.shop.pictures.library import PictureLibrary
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.visits.tally import VisitTally
 from cartnet.web.feeds.build import Feed
 from cartnet.web.feeds.routes import FEED_REPORT, FeedHandlers
 from cartnet.web.files import books_export, shipment_export
@@ -42,6 +48,7 @@ from cartnet.web.files.sample.handlers import SAMPLE, SampleHandlers
 from cartnet.web.files.shipment_upload import ShipmentUpload
 from cartnet.web.files.tax_table import TaxTableUpload
 from cartnet.web.files.unsubscribe_export import UNSUBSCRIBES, generate_unsubscribes
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.connection_info import CONNECTION, describe_connection
 from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
@@ -54,34 +61,20 @@ from cartnet.web.http.requests import (
     visitor_address,
 )
 from cartnet.web.http.responses import respond
-from cartnet.web.http.routes import PREFIX, ROUTES
+from cartnet.web.http.routes import PREFIX, ROUTES, HttpRoute
 from cartnet.web.manual.handlers import ManualHandler
+from cartnet.web.monitoring.health_routes import MonitoringEndpoints
 from cartnet.web.pages.assets import AssetHandlers, redirect_to_operator
-from cartnet.web.pages.catalogue import CatalogueReader
+from cartnet.web.pages.catalogue import CatalogueReader, PageCaching
 from cartnet.web.pages.redirects import find_redirect
 from cartnet.web.pages.sitemap import Sitemap
+from cartnet.web.pages.static_files import StaticFiles
 from cartnet.web.pages.storefront import Storefront
 from cartnet.web.pages.templates import Templates
 from cartnet.web.site.request_queue import RequestKind, RequestQueue
 from cartnet.web.site.unsubscribe import UnsubscribePage
+from cartnet.web.woocommerce.api import WooCommerceApi
 from cartnet.web.woocommerce.approval import APPROVE, AUTHORIZE, redirect_to_page
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-    from twisted.web.resource import IResource
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.documents.pdf.renderer import PdfRenderer
-    from cartnet.shop.pictures.library import PictureLibrary
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.visits.tally import VisitTally
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.routes import HttpRoute
-    from cartnet.web.monitoring.health_routes import MonitoringEndpoints
-    from cartnet.web.pages.catalogue import PageCaching
-    from cartnet.web.pages.static_files import StaticFiles
-    from cartnet.web.woocommerce.api import WooCommerceApi
 
 HTTP_REQUESTS_MAX: Final = 4_096
 """The most HTTP requests in flight, including those whose clients have disconnected.

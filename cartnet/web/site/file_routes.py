@@ -1,7 +1,5 @@
 """Describes the upload and download routes for the OpenAPI document and the manual."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, Final
 

@@ -3,8 +3,6 @@
 No function here changes the set of values that a schema accepts. All work in place.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import Any, Final

@@ -3,8 +3,6 @@
 The same structs validate requests at run time, so the document cannot drift from them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from typing import Any, Final
 

@@ -9,23 +9,18 @@ down, queued requests must start anyway. If the active ones do get results, the 
 *saturated*, and starting more would only make them all time out.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections import deque
+from collections.abc import Awaitable, Callable
 from heapq import heappop, heappush
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.web.pages.catalogue import is_outage
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
 HTTP_ACTIVE_REQUESTS_MAX: Final = 64
 """The most API requests that a web server works on at once. Further ones wait in a

@@ -1,21 +1,22 @@
 """The HTTP site of the web server, with connection limits and graceful shutdown."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from twisted.internet.defer import Deferred
-from twisted.internet.interfaces import IProtocolNegotiationFactory
+from twisted.internet.interfaces import IAddress, IProtocolNegotiationFactory
 from twisted.internet.protocol import connectionDone
+from twisted.logger import Logger
 from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
+from twisted.python.failure import Failure
 from twisted.web import http, server
-from twisted.web.resource import Resource
+from twisted.web.resource import IResource, Resource
 from zope.interface import implementer
 
 from cartnet.base.counters import decrement
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
@@ -25,33 +26,24 @@ from cartnet.base.limits import (
 )
 from cartnet.base.timeouts import with_timeout
 from cartnet.config.shop import ShopConfig
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.shop.documents.pdf.renderer import PdfRenderer
+from cartnet.shop.pictures.library import PictureLibrary
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.visits.tally import VisitTally
 from cartnet.web.files.upload_limits import UploadLimiter
 from cartnet.web.http.channel import HttpChannel, HttpRequest
 from cartnet.web.http.proxies import TrustedProxies
+from cartnet.web.http.requests import CallDispatcher
 from cartnet.web.http.responses import new_request_id
-from cartnet.web.monitoring.health_routes import MonitoringEndpoints
+from cartnet.web.monitoring.health_routes import MonitoringEndpoints, ReportSource
+from cartnet.web.monitoring.metrics import ConsoleMetrics
+from cartnet.web.pages.catalogue import PageCaching
 from cartnet.web.pages.static_files import StaticFiles
+from cartnet.web.pages.theme import Theme
 from cartnet.web.site.app import HttpApp
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IAddress
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-    from twisted.web.resource import IResource
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.documents.pdf.renderer import PdfRenderer
-    from cartnet.shop.pictures.library import PictureLibrary
-    from cartnet.shop.visits.tally import VisitTally
-    from cartnet.web.http.requests import CallDispatcher
-    from cartnet.web.monitoring.health_routes import ReportSource
-    from cartnet.web.monitoring.metrics import ConsoleMetrics
-    from cartnet.web.pages.catalogue import PageCaching
-    from cartnet.web.pages.theme import Theme
-    from cartnet.web.woocommerce.api import WooCommerceApi
+from cartnet.web.woocommerce.api import WooCommerceApi
 
 HTTP_CONNECTIONS_MAX: Final = 10_000
 """The most connections to a web server, including WebSockets. Further ones are closed

@@ -3,9 +3,8 @@
 The token is only ever in the query. No response repeats it, and no redirect carries it.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Literal
+from collections.abc import Mapping
+from typing import Final, Literal
 from urllib.parse import parse_qsl
 
 import msgspec
@@ -13,20 +12,13 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.unsubscribes.calls import UNSUBSCRIBE
-from cartnet.web.http.requests import HttpCaller
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, HttpCaller
 from cartnet.web.http.responses import respond
-from cartnet.web.pages.storefront import outage_response
-from cartnet.web.pages.templates import Page
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
-    from cartnet.web.pages.storefront import Storefront
-    from cartnet.web.pages.templates import Templates
+from cartnet.web.pages.storefront import Storefront, outage_response
+from cartnet.web.pages.templates import Page, Templates
 
 _HEADERS: Final = {
     "Content-Type": "text/html; charset=utf-8",

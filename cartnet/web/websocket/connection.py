@@ -1,9 +1,7 @@
 """One WebSocket, which carries the line protocol's messages as text frames."""
 
-from __future__ import annotations
-
 from collections import deque
-from typing import TYPE_CHECKING, Any, Final, Protocol, override
+from typing import Any, Final, Protocol, override
 
 from autobahn.twisted.websocket import WebSocketServerProtocol
 from autobahn.websocket.protocol import PreparedMessage
@@ -12,6 +10,7 @@ from twisted.internet.protocol import connectionDone
 from twisted.logger import Logger
 from twisted.protocols.policies import ProtocolWrapper
 from twisted.protocols.tls import TLSMemoryBIOProtocol
+from twisted.python.failure import Failure
 from zope.interface import implementer
 
 from cartnet.base.errors import ApiError
@@ -28,9 +27,6 @@ from cartnet.replication.replica.request_dispatcher import (
 )
 from cartnet.web.http.errors import HttpStatusError
 from cartnet.web.http.responses import raw_error_response
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
 
 REQUESTS_PER_WEBSOCKET_MAX: Final = 32
 """The most requests in flight on one WebSocket. Further ones get ``overloaded``."""

@@ -1,29 +1,21 @@
 """Streams a session's cart from its shard, adding item names and prices."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterable
 
 import msgspec
 from twisted.internet import defer
+from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
 from cartnet.base.errors import ApiError
-from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.replication.client.interfaces import Client, WatchHandle
+from cartnet.replication.replica.interfaces import Sink, WatchResult
 from cartnet.shop.api.feeds import STALE_EVENTS_MAX
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.assembly.router import Router
 from cartnet.shop.carts.calls import WATCH_CART
 from cartnet.shop.catalogue.cache_tracker import Interest
 from cartnet.shop.pricing.cart_pricer import FETCH_SECONDS_MAX
 from cartnet.shop.pricing.cart_prices import ShardCart, decode_cart
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
-
-    from cartnet.replication.client.interfaces import Client, WatchHandle
-    from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.assembly.router import Router
 
 _encode = msgspec.json.Encoder().encode
 

@@ -1,16 +1,19 @@
 """Accepts, limits and shuts down the web server's WebSockets."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from autobahn.twisted.resource import WebSocketResource
 from autobahn.twisted.websocket import WebSocketServerFactory, WebSocketServerProtocol
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
+from twisted.internet.interfaces import IDelayedCall
+from twisted.logger import Logger
+from twisted.web.resource import IResource
+from twisted.web.server import Request as HttpRequest
 
 from cartnet.base.counters import decrement
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import (
@@ -23,25 +26,17 @@ from cartnet.base.limits import (
     WEBSOCKETS_UNREAD_BYTES_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.replication.replica.interfaces import Caller
 from cartnet.replication.rpc.rejection_log import RejectionLog
+from cartnet.replication.rpc.requests import Request
 from cartnet.shop.assembly.definitions import CALL_TABLE
+from cartnet.web.dispatcher import ConsoleDispatcher
 from cartnet.web.http.cookies import is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
 from cartnet.web.http.requests import header
 from cartnet.web.http.responses import new_request_id
+from cartnet.web.monitoring.load import LoadMeter
 from cartnet.web.websocket.connection import WebSocketConnection
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall
-    from twisted.logger import Logger
-    from twisted.web.resource import IResource
-    from twisted.web.server import Request as HttpRequest
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.replica.interfaces import Caller
-    from cartnet.replication.rpc.requests import Request
-    from cartnet.web.dispatcher import ConsoleDispatcher
-    from cartnet.web.monitoring.load import LoadMeter
 
 WEBSOCKET_REQUESTS_TOTAL_MAX: Final = 4_096
 """The most requests in flight on all of a console's WebSockets. Further ones get

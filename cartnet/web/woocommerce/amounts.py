@@ -3,30 +3,25 @@
 The amounts are those of the e-invoice, so they add up to the stored total and tax.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 from zlib import crc32
 
 from cartnet.base.arithmetic import normalise_percent, parse_percent, percent_of
 from cartnet.base.currencies import format_amount
 from cartnet.base.i18n import _
 from cartnet.shop.documents.pdf.net_amounts import gross_and_net_parts
+from cartnet.shop.documents.results import DocumentLine
 from cartnet.shop.orders.invoicing import draft
+from cartnet.shop.orders.results import Order
 from cartnet.shop.pricing.tax import home_of
+from cartnet.shop.product_ids.calls import ProductIds
+from cartnet.shop.refunds.results import Refund
 from cartnet.shop.settings.entries import STANDARD_CLASS
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from cartnet.shop.documents.results import DocumentLine
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.product_ids.calls import ProductIds
-    from cartnet.shop.refunds.results import Refund
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.woocommerce.wire import Site
+from cartnet.shop.settings.model import Settings
+from cartnet.web.woocommerce.wire import Site
 
 _IDS_PER_PARENT: Final = 1000
 

@@ -1,24 +1,34 @@
 """Serves ``/wp-json``: checks an app's key and scope, and routes its request."""
 
-from __future__ import annotations
-
 import hmac
 import re
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 from urllib.parse import parse_qsl, urlencode
 
 import msgspec
+from twisted.web.server import Request
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import limit_threads
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.apps.calls import FIND_APP_KEYS
 from cartnet.shop.accounts.apps.keys import derive_token
+from cartnet.shop.accounts.apps.machine import App
 from cartnet.shop.api.sender import send
+from cartnet.shop.assembly.rate_limits import CallRateLimits
 from cartnet.shop.sessions.tokens import hash_token
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.errors import headers_of
-from cartnet.web.http.requests import HttpCaller, header, reject_cross_origin
+from cartnet.web.http.requests import (
+    CallDispatcher,
+    HttpCaller,
+    header,
+    reject_cross_origin,
+)
 from cartnet.web.http.responses import respond
 from cartnet.web.pages.urls import origin
 from cartnet.web.woocommerce import (
@@ -29,6 +39,7 @@ from cartnet.web.woocommerce import (
     shipping_classes,
     webhooks,
 )
+from cartnet.web.woocommerce.approval import AppApproval
 from cartnet.web.woocommerce.usage import UsageRecorder
 from cartnet.web.woocommerce.wire import (
     KEY_PARAMETERS,
@@ -42,18 +53,6 @@ from cartnet.web.woocommerce.wire import (
     invalid,
     is_control_parameter,
 )
-
-if TYPE_CHECKING:
-    from twisted.web.server import Request
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.apps.machine import App
-    from cartnet.shop.assembly.rate_limits import CallRateLimits
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
-    from cartnet.web.woocommerce.approval import AppApproval
 
 ROUTES: Final[tuple[Route, ...]] = (
     *notes.ROUTES,

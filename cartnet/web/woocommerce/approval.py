@@ -1,28 +1,22 @@
 """``/wc-auth``: an app asks for a key, and receives it once the owner has approved."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Annotated, Any, Final
+from collections.abc import Mapping
+from typing import Annotated, Any, Final
 from urllib.parse import parse_qsl, urlencode
 
 import msgspec
 from twisted.internet import defer
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.apps.calls import CREATE_APP_KEY
 from cartnet.shop.accounts.apps.machine import Scope
 from cartnet.shop.accounts.calls import REMOVE_TOKEN
 from cartnet.shop.notifications.errors import Undelivered
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import reject_cross_origin
+from cartnet.web.http.channel import HttpRequest
+from cartnet.web.http.requests import CallDispatcher, reject_cross_origin
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
 
 AUTHORIZE: Final = "/wc-auth/v1/authorize"
 APPROVE: Final = "/api/v1/apps/approve"

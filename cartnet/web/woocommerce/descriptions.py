@@ -1,17 +1,13 @@
 """Converts an app's HTML descriptions, which can take seconds, outside the reactor."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base.child_process import TookTooLong, serve_calls
+from cartnet.base.environment import Environment
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX
 from cartnet.base.worker_process import WorkerProcess
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.web.woocommerce.wire import invalid
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
 
 _IN_PROCESS_CHARACTERS_MAX: Final = 64 * 1024
 """Longer HTML goes to a child process, because a thread would compete for the GIL."""

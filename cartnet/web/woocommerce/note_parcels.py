@@ -3,8 +3,6 @@
 A wrong number is mailed to the customer, so a doubtful one is reported and left out.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 

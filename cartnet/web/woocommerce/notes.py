@@ -1,23 +1,27 @@
 """Reads and adds an order's notes, in which label tools report tracking numbers."""
 
-from __future__ import annotations
-
 import html
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import NOTE_CHARACTERS_MAX
 from cartnet.shop.orders.calls import ANNOTATE_ORDER, SHIP_ORDER
 from cartnet.shop.orders.references import normalise_tracking
+from cartnet.shop.orders.results import Order
 from cartnet.web.woocommerce.amounts import part_id
 from cartnet.web.woocommerce.note_parcels import find_mentions
 from cartnet.web.woocommerce.orders import find_order
-from cartnet.web.woocommerce.wire import Page, Route, WooError, dates, invalid, links
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
-    from cartnet.web.woocommerce.wire import AppRequest, Site
+from cartnet.web.woocommerce.wire import (
+    AppRequest,
+    Page,
+    Route,
+    Site,
+    WooError,
+    dates,
+    invalid,
+    links,
+)
 
 _READ_CHARACTERS_MAX: Final = 4000  # html.unescape fails on longer runs of digits.
 

@@ -1,8 +1,7 @@
 """Orders and refunds in WooCommerce's format."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Mapping
+from typing import Any, Final
 
 from babel.numbers import get_currency_symbol
 
@@ -10,19 +9,14 @@ from cartnet.base.contact import Contact
 from cartnet.base.currencies import format_amount
 from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.pdf.content import payment_method_name
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.statuses import status_of
+from cartnet.shop.product_ids.calls import ProductIds
+from cartnet.shop.refunds.results import Refund
 from cartnet.web.files.order_rows import payment_moved_to
 from cartnet.web.woocommerce.amounts import Amounts, line_ids, part_id
 from cartnet.web.woocommerce.order_meta import meta_data, text_entries
-from cartnet.web.woocommerce.wire import WOOCOMMERCE_VERSION, dates, links
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.product_ids.calls import ProductIds
-    from cartnet.shop.refunds.results import Refund
-    from cartnet.web.woocommerce.wire import Site
+from cartnet.web.woocommerce.wire import WOOCOMMERCE_VERSION, Site, dates, links
 
 _CONSTANT_FIELDS: Final = {
     "parent_id": 0,

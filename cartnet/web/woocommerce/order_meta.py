@@ -1,24 +1,17 @@
 """An order's ``meta_data``: the shop's own entries, and those that apps write."""
 
-from __future__ import annotations
-
 from html import escape
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.shop.orders.holds.kinds import holds_of
-from cartnet.shop.orders.results import DELETED_META
+from cartnet.shop.orders.results import DELETED_META, Order
 from cartnet.shop.visits.hosts import SEARCH_ENGINES, SITE_NAMES
-from cartnet.shop.visits.sources import DIRECT
+from cartnet.shop.visits.sources import DIRECT, Source
 from cartnet.web.woocommerce.amounts import LAST_POSITION, part_id
-from cartnet.web.woocommerce.wire import invalid
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.visits.sources import Source
-    from cartnet.web.woocommerce.wire import AppRequest
+from cartnet.web.woocommerce.wire import AppRequest, invalid
 
 _HOLDS_KEY: Final = "shipping_holds"
 """Its entry comes last and has the last id, so that it shifts no other entry."""

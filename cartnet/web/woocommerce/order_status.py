@@ -3,20 +3,14 @@
 No status records a payment, moves an order back, or lifts anyone else's hold.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import NOTE_CHARACTERS_MAX
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders import calls
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.statuses import status_of
 from cartnet.web.files.shipment_orders import list_holders
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
-    from cartnet.web.woocommerce.wire import AppRequest
+from cartnet.web.woocommerce.wire import AppRequest
 
 
 async def set_status(request: AppRequest, order: Order, status: str) -> Order:

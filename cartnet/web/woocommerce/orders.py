@@ -3,14 +3,14 @@
 Clients send no idempotency keys, so every write uses a call that is safe to repeat.
 """
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, get_args
+from typing import Any, Final, get_args
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.order_lists.calls import PAGE_ORDERS, Sort
 from cartnet.shop.orders import calls
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.statuses import Status
 from cartnet.shop.product_ids.calls import GET_PRODUCT_IDS, ProductIds
 from cartnet.web.woocommerce.amounts import part_id
@@ -18,6 +18,7 @@ from cartnet.web.woocommerce.order_body import order_body, refund_body
 from cartnet.web.woocommerce.order_meta import changed_meta
 from cartnet.web.woocommerce.order_status import set_status
 from cartnet.web.woocommerce.wire import (
+    AppRequest,
     Page,
     Route,
     WooError,
@@ -26,12 +27,6 @@ from cartnet.web.woocommerce.wire import (
     run_batch,
     to_flag,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.shop.orders.results import Order
-    from cartnet.web.woocommerce.wire import AppRequest
 
 _SKUS_PER_CALL: Final = 2000
 

@@ -1,7 +1,5 @@
 """Presents items, groups and categories as WooCommerce's products and categories."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
 from html import escape

@@ -1,7 +1,5 @@
 """Translates a product that an app writes into the arguments of ``change_items``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from decimal import ROUND_HALF_UP, Decimal

@@ -1,7 +1,5 @@
 """Translates the classes, categories and pictures that an app gives a product."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from string import punctuation
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Reads products and categories from the product index."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace

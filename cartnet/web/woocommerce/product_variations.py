@@ -1,7 +1,5 @@
 """Passes a change of a variable product on to its variations."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Final
 

@@ -1,7 +1,5 @@
 """WooCommerce's products, variations and product categories."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 from typing import Any, Final

@@ -3,8 +3,6 @@
 Apps read these to check a connection, and to interpret the ids and units in orders.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from decimal import Decimal
 from functools import partial

@@ -1,7 +1,5 @@
 """Reads the dates that an app gives a product's sale price."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from datetime import UTC, date, datetime, time, tzinfo

@@ -3,8 +3,6 @@
 A class is only a label, so it exists while an item or a shipping method names it.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from cartnet.shop.catalogue.calls import LIST_SHIPPING_CLASSES

@@ -1,14 +1,15 @@
 """Records each app's last use, refused requests and ignored fields, for the owner."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred
+from twisted.internet.interfaces import IDelayedCall
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.apps.calls import RECORD_APP_USE, RecordAppUseArgs
 from cartnet.shop.accounts.apps.machine import (
     APP_REFUSALS_MAX,
@@ -16,13 +17,7 @@ from cartnet.shop.accounts.apps.machine import (
     latest_ignored,
 )
 from cartnet.shop.api.sender import send
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IDelayedCall
-
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.web.woocommerce.wire import WooError
+from cartnet.web.woocommerce.wire import WooError
 
 _INTERVAL_SECONDS: Final = 60
 _REQUEST_BYTES: Final = 100

@@ -1,24 +1,27 @@
 """An app's webhooks, and the bodies that they receive."""
 
-from __future__ import annotations
-
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.shop.api.sender import send
+from cartnet.shop.jobs.context import JobContext
+from cartnet.shop.orders.results import Order
 from cartnet.shop.product_ids.calls import GET_PRODUCT_IDS
 from cartnet.shop.webhooks.calls import LIST_WEBHOOKS, PUT_WEBHOOK, REMOVE_WEBHOOK
 from cartnet.shop.webhooks.machine import UNKNOWN
+from cartnet.shop.webhooks.results import Webhook
 from cartnet.web.woocommerce.order_body import order_body
-from cartnet.web.woocommerce.wire import Route, Site, dates, invalid, links
-
-if TYPE_CHECKING:
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.webhooks.results import Webhook
-    from cartnet.web.woocommerce.wire import AppRequest, Page
+from cartnet.web.woocommerce.wire import (
+    AppRequest,
+    Page,
+    Route,
+    Site,
+    dates,
+    invalid,
+    links,
+)
 
 _STATUSES: Final = ("active", "paused", "disabled")
 _KNOWN_FIELDS: Final = (

@@ -1,28 +1,24 @@
 """The requests, parameters, pages and errors that WooCommerce's resources share."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 from urllib.parse import parse_qsl
 from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import Currency
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.apps.machine import APP_REFUSALS_MAX, App
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send
+from cartnet.shop.settings.model import Settings
+from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.errors import status_of
-
-if TYPE_CHECKING:
-    from cartnet.base.environment import Environment
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.files.shop_client import ShopClient
 
 PREFIX: Final = "/wp-json/wc/v3"
 

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.logs.latencies import LATENCY_WINDOW_SECONDS, Latencies, milliseconds

@@ -1,7 +1,5 @@
 """Tests of the rotating log file that processes share."""
 
-from __future__ import annotations
-
 import errno
 import os
 import stat

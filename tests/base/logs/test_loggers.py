@@ -1,7 +1,5 @@
 """Tests of the log files of a process and its replicas."""
 
-from __future__ import annotations
-
 import json
 import re
 import stat

@@ -1,7 +1,5 @@
 """Tests of terminal output."""
 
-from __future__ import annotations
-
 import io
 import sys
 

@@ -24,8 +24,6 @@ With --against or --no-websockets, the item is available from the start, because
 versions have no drops, and pages would not hear of the opening.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import gc

@@ -5,8 +5,6 @@ a guest sends one request at a time. It also leaves out the reads that timers ca
 settings once a minute, and the fallbacks for a response or a watch that is late.
 """
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import random

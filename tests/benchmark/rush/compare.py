@@ -8,8 +8,6 @@ The first page is the home page. A short visit adds an item's page and a purchas
 long one has ten pages, and buys three items. Chromium measures the layout shift.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import gc

@@ -1,7 +1,5 @@
 """Lightweight HTTP and WebSocket clients, which leave most of the CPU to the shop."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from ipaddress import IPv4Address

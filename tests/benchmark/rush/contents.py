@@ -3,8 +3,6 @@
 This also fills the web server's caches of pages and thumbnails.
 """
 
-from __future__ import annotations
-
 import gzip
 import re
 from collections.abc import Iterable

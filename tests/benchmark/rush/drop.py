@@ -1,7 +1,5 @@
 """Makes the rush a drop: the guests wait until their page reports the opening."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

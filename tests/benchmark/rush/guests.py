@@ -1,7 +1,5 @@
 """The visits of regular guests, and of those who come for the item on sale."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import closing, suppress

@@ -1,7 +1,5 @@
 """Drives the sale's shop with a real Chromium, which has the screen of a phone."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Prepares the shop for the sale, and counts the units that it has sold."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
 from http.client import HTTPConnection

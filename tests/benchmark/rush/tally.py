@@ -1,7 +1,5 @@
 """Records the times and errors of one phase of the sale, and derives its figures."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Counts the messages that tell many watchers of one item about its stock."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from contextlib import ExitStack, closing

@@ -4,8 +4,6 @@ Each operation runs once in each shop, so that the cost of a first use shows. A 
 one item for every four orders. The exit status is 1 if an operation was refused.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import sys

@@ -5,8 +5,6 @@ a function prepares what it needs, which is not timed. No case depends on anothe
 each can run alone.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import time

@@ -1,7 +1,5 @@
 """Measures an operation's processor time, while a shopper keeps asking the shop."""
 
-from __future__ import annotations
-
 import resource
 import time
 from concurrent.futures import ThreadPoolExecutor

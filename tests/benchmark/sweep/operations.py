@@ -1,7 +1,5 @@
 """Lists the operations from cartnet's own lists of calls, routes and commands."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterator

@@ -3,8 +3,6 @@
 One process runs the shop, with two shards. Its mail goes to a server in this process.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from base64 import b64encode

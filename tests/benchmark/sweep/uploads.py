@@ -1,7 +1,5 @@
 """Makes the files that the sweep uploads."""
 
-from __future__ import annotations
-
 import io
 from collections.abc import Iterable
 

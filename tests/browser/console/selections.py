@@ -1,7 +1,5 @@
 """Confirms an action on the selected rows of a list."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 

@@ -1,7 +1,5 @@
 """Arranging the order of products, by mouse, touch and keyboard."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

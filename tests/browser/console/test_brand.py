@@ -1,7 +1,5 @@
 """An owner gives the shop a brand and a language, and a customer sees them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

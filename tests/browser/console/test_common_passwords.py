@@ -1,7 +1,5 @@
 """The pages refuse common passwords for staff, and make them change one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Dialogs for orders, products and reviews, with two people or a failed request."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The pages of a shop on PostgreSQL, while a server process or the database fails."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

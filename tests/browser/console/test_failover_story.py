@@ -1,7 +1,5 @@
 """An end-to-end story: a customer shops while the operator kills a leader."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

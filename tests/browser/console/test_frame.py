@@ -1,7 +1,5 @@
 """The frame of the operator's page: tabs, addresses and the connection's state."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import WebSocketRoute, expect
 

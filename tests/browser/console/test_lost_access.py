@@ -1,7 +1,5 @@
 """An open tab stops showing what its user may no longer see."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import TimeoutError as PlaywrightTimeoutError
 from playwright.sync_api import expect

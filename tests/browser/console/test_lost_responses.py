@@ -1,7 +1,5 @@
 """The dialogs for access, offers and redirects tell the truth after a lost response."""
 
-from __future__ import annotations
-
 import re
 from urllib.parse import urlencode, urljoin
 

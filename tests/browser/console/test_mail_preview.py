@@ -1,7 +1,5 @@
 """The preview of the owner's own text looks like the email."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

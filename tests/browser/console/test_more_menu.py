@@ -1,7 +1,5 @@
 """The More menu works by keyboard, and stays inside a phone's window."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import violations

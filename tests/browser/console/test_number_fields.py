@@ -1,7 +1,5 @@
 """Typing replaces the number in a field, and an ambiguous number is never guessed."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

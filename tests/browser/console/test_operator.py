@@ -1,7 +1,5 @@
 """The operator's page: login, the cluster views and replica commands."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Accessibility of the operator's page, at every width and in both themes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

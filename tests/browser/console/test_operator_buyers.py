@@ -1,7 +1,5 @@
 """The list of buyers, a buyer's page, and the pages of orders that staff entered."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """Staff, customer support and the operator's password."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, violations

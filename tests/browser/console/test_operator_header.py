@@ -1,7 +1,5 @@
 """The header of the operator's page."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import expect_to_fit

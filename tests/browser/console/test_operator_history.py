@@ -1,7 +1,5 @@
 """The charts and the timeline include data from before the process started."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

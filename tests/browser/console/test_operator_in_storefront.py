@@ -1,7 +1,5 @@
 """The storefront as the owner sees it while logged in as the operator."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

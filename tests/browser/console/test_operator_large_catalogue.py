@@ -1,7 +1,5 @@
 """The operator's page of a shop that has more than 4,000 items."""
 
-from __future__ import annotations
-
 import csv
 import json
 import re

@@ -1,7 +1,5 @@
 """Backups and certificates on the operator's page and in ``/metrics``."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from pathlib import Path

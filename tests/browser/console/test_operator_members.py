@@ -1,7 +1,5 @@
 """The operator's page during a change of a group's members."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from playwright.sync_api import Browser, expect

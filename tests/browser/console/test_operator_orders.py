@@ -1,7 +1,5 @@
 """Order handling and API tokens on the operator's page, with external payments."""
 
-from __future__ import annotations
-
 import csv
 import re
 from collections.abc import Iterator, Mapping

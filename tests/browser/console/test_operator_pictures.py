@@ -1,7 +1,5 @@
 """A product's images on the operator's page: uploading, ordering and removing them."""
 
-from __future__ import annotations
-
 import io
 import random
 

@@ -1,7 +1,5 @@
 """Managing products on the operator's page: editing, stock and imports."""
 
-from __future__ import annotations
-
 import csv
 import re
 

@@ -1,7 +1,5 @@
 """Refunds, payments, invoices and the sales overview on the operator's page."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from playwright.sync_api import Browser, Route, expect

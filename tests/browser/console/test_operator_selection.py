@@ -1,7 +1,5 @@
 """Hiding, moving, repricing and removing a selection in the product list."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import expect

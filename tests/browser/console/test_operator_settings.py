@@ -1,7 +1,5 @@
 """The Settings and Discounts pages, the setup guide, and a product's tax and weight."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 from pathlib import Path

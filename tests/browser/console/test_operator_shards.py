@@ -1,7 +1,5 @@
 """The shards on the operator's page."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from playwright.sync_api import Browser, Page, expect

@@ -1,7 +1,5 @@
 """The warnings about hosts whose ``[shop]`` sections differ, on both engines."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

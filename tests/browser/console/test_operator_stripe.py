@@ -1,7 +1,5 @@
 """The operator's page warns about Stripe, and says which refunds must not be paid."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The test email on the Settings page."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers, violations

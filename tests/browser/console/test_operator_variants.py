@@ -1,7 +1,5 @@
 """The product form edits a whole product: shared fields, and a table of variants."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """An owner merges spellings of options, and a customer's filters follow."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The product form gives each colour its photo, and offers a frame that fits them."""
 
-from __future__ import annotations
-
 import io
 from collections.abc import Iterator
 

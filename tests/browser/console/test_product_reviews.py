@@ -1,7 +1,5 @@
 """The operator's pages for product reviews and for marketing consent."""
 
-from __future__ import annotations
-
 import csv
 import json
 from collections.abc import Iterator

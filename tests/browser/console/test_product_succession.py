@@ -1,7 +1,5 @@
 """A product keeps its sales, texts and position through edits in the product form."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """The pages of a rehearsal."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from cartnet.ops.rehearsal import NOTICE

@@ -1,7 +1,5 @@
 """The owner reviews a shop that was restored from a backup."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The operator's page loads its scripts and styles as bundles."""
 
-from __future__ import annotations
-
 from tests.browser.browsers import Browsers, ShopHelper
 from tests.browser.operator_page import SHOP_VIEWS, open_page, wait_until_loaded
 

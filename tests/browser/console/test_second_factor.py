@@ -1,7 +1,5 @@
 """Setting up a second factor, and logging in with it on both pages."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit

@@ -1,7 +1,5 @@
 """The product form's texts for search engines, and its filter values."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import expect_to_fit, violations

@@ -1,7 +1,5 @@
 """Two people edit the same page of the settings at once, or a response is lost."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

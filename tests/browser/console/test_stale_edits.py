@@ -1,7 +1,5 @@
 """An Edit dialog does not undo what somebody else has saved since it was opened."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 

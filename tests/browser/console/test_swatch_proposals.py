@@ -1,7 +1,5 @@
 """The Filters page proposes swatches for the names of colours."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Two people create something with the same name, and neither replaces the other's."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Locator, expect
 
 from tests.browser.browsers import Browsers, ShopHelper

@@ -1,7 +1,5 @@
 """The product form makes variants from option values, and has other shortcuts."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

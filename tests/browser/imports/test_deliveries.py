@@ -1,7 +1,5 @@
 """Deliveries from a file, and the offer of an option's amounts as the net content."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Page, expect
 
 from tests.browser.browsers import violations

@@ -1,7 +1,5 @@
 """The owner previews and uploads discount codes."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility

@@ -1,7 +1,5 @@
 """An owner edits the catalogue in LibreOffice while the shop keeps selling."""
 
-from __future__ import annotations
-
 import csv
 import shutil
 import subprocess

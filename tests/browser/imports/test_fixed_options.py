@@ -1,7 +1,5 @@
 """A product in only one size or colour is found by it, and keeps its name."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.operator_page import open_page, save_item, stored

@@ -1,7 +1,5 @@
 """An owner shows the import page what a file means, and the browser remembers it."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

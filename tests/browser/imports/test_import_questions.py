@@ -1,7 +1,5 @@
 """The questions that an import asks, on the page and on the command line."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

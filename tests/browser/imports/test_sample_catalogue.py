@@ -1,7 +1,5 @@
 """The sample catalogue, from the operator's page and from the command line."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

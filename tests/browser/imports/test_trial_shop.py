@@ -1,7 +1,5 @@
 """``cartnet sample --shop``, as a visitor and the owner see it."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """The owner corrects the encoding of a file in its preview."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility

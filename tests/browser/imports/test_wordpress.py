@@ -1,7 +1,5 @@
 """The owner keeps the addresses of a WooCommerce shop and of its blog."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.operator_page import open_page

@@ -1,7 +1,5 @@
 """Renders an order's printed documents with the page's own scripts."""
 
-from __future__ import annotations
-
 SHOP = {"name": "Today's name", "address": "New Street 2", "timezone": "Asia/Tokyo"}
 OLD_ORDER = {
     "id": "a1-7",

@@ -1,7 +1,5 @@
 """Copies, successors and exchanges on an order's page, with two staff members."""
 
-from __future__ import annotations
-
 import re
 import time
 from functools import partial

@@ -1,7 +1,5 @@
 """An order's page calls an app by its title, for staff too."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """Stored documents on the pages of an order, the Books view, and its settings."""
 
-from __future__ import annotations
-
 import csv
 import json
 import re

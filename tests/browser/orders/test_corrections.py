@@ -1,7 +1,5 @@
 """Billing details at checkout, and what staff do with an order's or a guest's data."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

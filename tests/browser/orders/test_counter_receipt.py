@@ -1,7 +1,5 @@
 """The customer's receipt and invoice for a sale at the counter."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import expect

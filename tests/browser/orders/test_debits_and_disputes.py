@@ -1,7 +1,5 @@
 """A failed debit and a dispute, handled in a browser as the manual describes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

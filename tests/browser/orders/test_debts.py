@@ -1,7 +1,5 @@
 """Receipts and erasure of shipped orders that are still to be paid on delivery."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

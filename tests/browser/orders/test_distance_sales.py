@@ -1,7 +1,5 @@
 """The threshold for the home VAT rates, in the Books view and under To do."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility

@@ -1,7 +1,5 @@
 """The checkout offers the addresses of a customer's earlier orders."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Swapping and adding items on an order's page, and sending its confirmation again."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

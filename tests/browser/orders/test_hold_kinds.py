@@ -3,8 +3,6 @@
 The holds are put into the server's responses, because its rules are tested in memory.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

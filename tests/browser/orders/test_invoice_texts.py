@@ -4,8 +4,6 @@ The exception is a separate shipping address. A PDF file has it in its country's
 with an English country name in capitals. The browser knows only the commonest layouts.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """The pages' arithmetic: invoices add up, and refund previews match the server."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from random import Random

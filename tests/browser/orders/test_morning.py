@@ -1,7 +1,5 @@
 """The morning's work in the order list: transfers, the pick list, parcels, callers."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

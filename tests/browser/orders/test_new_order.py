@@ -1,7 +1,5 @@
 """The page on which staff enter an order, or copy one."""
 
-from __future__ import annotations
-
 import json
 import re
 import time

@@ -1,7 +1,5 @@
 """An order that is shipped first and paid on invoice, as staff and the buyer see it."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Orders reach an account by a login, a private link or the form for new orders."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

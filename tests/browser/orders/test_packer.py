@@ -1,7 +1,5 @@
 """The pages of somebody who has only the permission Packing, on a phone."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,8 +1,6 @@
 """A return fee, from the refund dialog to the customer's credit note."""
 # ruff: noqa: F811
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations

@@ -1,7 +1,5 @@
 """Shipping classes and delivery times in the orders that staff enter and read."""
 
-from __future__ import annotations
-
 import json
 from urllib.parse import urlencode
 

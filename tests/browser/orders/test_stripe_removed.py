@@ -1,7 +1,5 @@
 """A shop whose ``[stripe]`` section is removed while card payments are turned on."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from playwright.sync_api import Browser, expect

@@ -1,7 +1,5 @@
 """The pictures of ordered products, in the list of orders and on an order's page."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from playwright.sync_api import expect

@@ -1,7 +1,5 @@
 """Email addresses entered in Chromium, and undelivered email on the operator's page."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

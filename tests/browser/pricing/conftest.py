@@ -1,7 +1,5 @@
 """A new shop for each test, because ended sales and invoices cannot be removed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Moving items between categories, and renaming a category, during sales."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Scheduling a drop in the product form, and for the selected items."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 from playwright.sync_api import expect

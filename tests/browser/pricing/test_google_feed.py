@@ -1,7 +1,5 @@
 """The product feed's page, and the downloads of sales by product and by buyer."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

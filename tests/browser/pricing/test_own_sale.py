@@ -1,7 +1,5 @@
 """The product form shows an item's own sale, and cancels it."""
 
-from __future__ import annotations
-
 import re
 import time
 from datetime import UTC, datetime

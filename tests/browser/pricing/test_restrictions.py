@@ -1,7 +1,5 @@
 """Limiting shipping methods to regions, and codes to products and methods."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import violations

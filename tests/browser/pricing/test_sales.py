@@ -1,7 +1,5 @@
 """Scheduling sales, and changing prices while one runs."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime
 from zoneinfo import ZoneInfo

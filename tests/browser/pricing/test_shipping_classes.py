@@ -1,7 +1,5 @@
 """Setting up shipping classes, delivery times and manufacturers as the shop's owner."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

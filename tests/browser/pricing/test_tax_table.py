@@ -1,7 +1,5 @@
 """Loading tax rates by postcode, and reporting the tax by place."""
 
-from __future__ import annotations
-
 import re
 
 from playwright.sync_api import expect

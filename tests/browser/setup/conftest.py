@@ -1,7 +1,5 @@
 """Fixtures that give each test a new shop."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers

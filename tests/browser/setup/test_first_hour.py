@@ -4,8 +4,6 @@ She follows only what the pages offer. A click, a typed field, a choice from a l
 a chosen file each count as one step, from her login until the shop is open.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

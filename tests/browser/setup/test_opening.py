@@ -1,7 +1,5 @@
 """Opening and closing the shop, and the warning about a shop without payment."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

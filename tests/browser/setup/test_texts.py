@@ -1,7 +1,5 @@
 """Texts on the owner's pages are true, whole, and free of the API's names."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

@@ -1,7 +1,5 @@
 """The welcome step of a shop that has neither saved settings nor orders."""
 
-from __future__ import annotations
-
 import pytest
 from playwright.sync_api import expect
 

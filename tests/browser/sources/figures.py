@@ -1,7 +1,5 @@
 """A month of visits and sources, and the locators of the overview's card for them."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
 from typing import Any, Final
 

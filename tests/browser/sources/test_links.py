@@ -1,7 +1,5 @@
 """The form that builds tagged links."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 import pytest

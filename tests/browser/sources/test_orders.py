@@ -1,7 +1,5 @@
 """An order's source, on its page and in the overview."""
 
-from __future__ import annotations
-
 from typing import Any, Final
 from urllib.parse import urlencode
 

@@ -1,7 +1,5 @@
 """The overview's card of visits and sources."""
 
-from __future__ import annotations
-
 import re
 from datetime import date, timedelta
 

@@ -1,7 +1,5 @@
 """A small clothes shop with photos, filters and swatches."""
 
-from __future__ import annotations
-
 import io
 from typing import Final
 

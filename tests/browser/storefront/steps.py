@@ -1,7 +1,5 @@
 """Locators and steps that tests of the storefront share."""
 
-from __future__ import annotations
-
 from playwright.sync_api import Locator, Page
 
 from tests.browser.browsers import Browsers, log_in

@@ -3,8 +3,6 @@
 Also a customer's own withdrawals, which need the same shop on both engines.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ The shop is at ``localhost``, so that the blog and the fake Stripe at ``127.0.0.
 other sites. No test intercepts requests, because that would disable Chromium's cache.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from html import escape

@@ -4,8 +4,6 @@ The calls are recorded at the web server while a browser buys, so they include t
 that come over the WebSocket and those that build the pages.
 """
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The shop's own pages, from the Settings page to the storefront."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

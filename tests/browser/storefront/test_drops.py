@@ -1,8 +1,6 @@
 """Waiting pages open by themselves, and without any request."""
 # ruff: noqa: F811
 
-from __future__ import annotations
-
 import json
 import re
 import time

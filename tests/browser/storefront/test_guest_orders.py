@@ -1,7 +1,5 @@
 """A guest pays by bank transfer, on two devices, and then creates an account."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

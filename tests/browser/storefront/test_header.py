@@ -1,7 +1,5 @@
 """The header's single row, the subcategories in its menu, and a steady frame."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

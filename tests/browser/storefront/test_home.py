@@ -1,7 +1,5 @@
 """The home page's sections and the menu, and the Settings pages that change them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The scripts' side of the shop's language: formats, changes and printed invoices."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

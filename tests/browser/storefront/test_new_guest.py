@@ -1,7 +1,5 @@
 """A new guest's way to the checkout: few requests, one socket, and no layout shift."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The pages in a browser that reports no network, as on a laptop without Wi-Fi."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

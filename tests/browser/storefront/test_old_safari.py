@@ -1,7 +1,5 @@
 """Chromium without the functions that Safari 16.0 lacks, according to MDN's data."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A payment method of the owner's own, from the settings to the takings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A clothes shop on a phone: photos first, the drawer of filters, and the buy bar."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

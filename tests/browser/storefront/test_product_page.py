@@ -1,7 +1,5 @@
 """Unit prices, related products, private stock, and the settings behind them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

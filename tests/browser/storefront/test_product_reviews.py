@@ -1,7 +1,5 @@
 """Writing and reading product reviews, and consenting to marketing, in Chromium."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

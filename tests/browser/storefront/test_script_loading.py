@@ -1,7 +1,5 @@
 """Pages whose script fails to load or to start."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """Pre-orders, personal texts, a transfer's details and the cart beside the products."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterator

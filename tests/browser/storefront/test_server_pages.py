@@ -1,7 +1,5 @@
 """The pages that the server renders, in a browser with and without scripts."""
 
-from __future__ import annotations
-
 import io
 import itertools
 import json

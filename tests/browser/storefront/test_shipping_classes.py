@@ -1,8 +1,6 @@
 # ruff: noqa: RUF001 (delivery times have en dashes)
 """The cart, the checkout and the order's page with shipping classes and times."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """Shopping in a browser, from the first visit to the order."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -3,8 +3,6 @@
 ``test_shop_translation.py`` checks the accessibility of every scene.
 """
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import Browsers, ShopHelper

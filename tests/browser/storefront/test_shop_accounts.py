@@ -1,7 +1,5 @@
 """Guest checkout, and managing an account."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Card payments in a browser, against the fake Stripe, whose webhooks are all lost."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

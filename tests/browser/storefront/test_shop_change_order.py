@@ -1,7 +1,5 @@
 """The way back from Stripe's page, on both engines. All webhooks are lost."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Checkouts that meet lost responses, shortages, price changes and outages."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Open pages that lose the server, the session or a response."""
 
-from __future__ import annotations
-
 import json
 import re
 

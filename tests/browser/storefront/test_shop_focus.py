@@ -1,7 +1,5 @@
 """The keyboard focus when the focused control disappears, and the copy buttons."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Shopping in a catalogue that is too large for ``watch_inventory``."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

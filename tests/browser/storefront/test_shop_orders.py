@@ -1,7 +1,5 @@
 """Orders in a shop with contact details, shipping costs and external payment."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

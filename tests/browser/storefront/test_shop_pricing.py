@@ -1,7 +1,5 @@
 """The checkout of shops with shipping methods, tax rates and discount codes."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import time

@@ -1,7 +1,5 @@
 """The product list and product pages of the shop."""
 
-from __future__ import annotations
-
 import io
 import re
 

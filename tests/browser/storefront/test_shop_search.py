@@ -1,7 +1,5 @@
 """Forgiving search, as the customer types."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.browsers import Browsers, ShopHelper, violations

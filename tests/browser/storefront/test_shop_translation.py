@@ -8,8 +8,6 @@ must be the shop's own data.
 The scenes are slow to play, so the same test checks their accessibility.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """A shop with the example theme."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The page behind a mail's link to unsubscribe."""
 
-from __future__ import annotations
-
 from playwright.sync_api import expect
 
 from tests.browser.accessibility import check_accessibility

@@ -1,7 +1,5 @@
 """Shopping in WebKitGTK, in a network namespace that has only loopback."""
 
-from __future__ import annotations
-
 import io
 import shutil
 from functools import partial

@@ -1,7 +1,5 @@
 """Withdrawing from a contract in Chromium, and the staff's side of it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The storefront for crawlers and shoppers that cannot open a WebSocket."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

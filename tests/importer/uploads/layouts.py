@@ -1,7 +1,5 @@
 """Saves sheets with formats, merged cells and hidden rows as .xlsx, .ods or CSV."""
 
-from __future__ import annotations
-
 import io
 import zipfile
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ All rows are invented. In ``right.json``, a ``product`` is a group or an item's 
 a ``date`` is the day in Berlin. Rows under ``unpublished`` and ``skipped`` are skipped.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from datetime import datetime

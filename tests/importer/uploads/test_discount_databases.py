@@ -1,7 +1,5 @@
 """Reading discount codes that were exported from a database's table."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Any
 

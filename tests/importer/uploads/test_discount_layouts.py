@@ -1,7 +1,5 @@
 """Random codes in random layouts, none of which may be stored more generously."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal

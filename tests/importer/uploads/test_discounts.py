@@ -1,7 +1,5 @@
 """Reading files of discount codes, none of which may become more generous."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """Splitting an upload into requests."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

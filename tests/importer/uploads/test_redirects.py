@@ -1,7 +1,5 @@
 """Reading files of redirects."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.rows.errors import UnreadableFile

@@ -1,7 +1,5 @@
 """Reading files of product reviews."""
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime
 from decimal import Decimal

@@ -1,7 +1,5 @@
 """Reading files of tax rates."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

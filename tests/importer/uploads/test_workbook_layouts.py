@@ -1,7 +1,5 @@
 """Merged cells, errors and further tables in the workbooks of all uploads."""
 
-from __future__ import annotations
-
 from decimal import Decimal
 
 import pytest

@@ -1,7 +1,5 @@
 """Hidden rows, struck-out text and formats are found however the XML is written."""
 
-from __future__ import annotations
-
 import io
 import re
 import zipfile

@@ -1,7 +1,5 @@
 """Tests for the text output of ``list`` and ``status``."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 

@@ -1,7 +1,5 @@
 """Tests for filtering telnet commands and control characters."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase

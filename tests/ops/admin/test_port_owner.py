@@ -1,7 +1,5 @@
 """Tests for finding the cluster that is using an admin port."""
 
-from __future__ import annotations
-
 import socket
 import threading
 

@@ -1,7 +1,5 @@
 """Tests for the admin line, with a real supervisor and fake replicas."""
 
-from __future__ import annotations
-
 import json
 import socket
 from typing import Any, cast, override

@@ -1,7 +1,5 @@
 """Going back lists the changes that a crash has left only in a shard's log."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 import msgspec

@@ -1,11 +1,9 @@
 """Scheduled backups: when they are made, which are deleted, and what is reported."""
 
-from __future__ import annotations
-
 import os
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 from unittest.mock import patch
 
 import msgspec
@@ -21,14 +19,12 @@ from cartnet.ops.backups import schedule
 from cartnet.ops.backups.archive import BackupWriter
 from cartnet.ops.backups.format import MISSING_PICTURES
 from cartnet.replication.cluster.topology import Group
+from cartnet.replication.replica.status import BackupStatus
 from cartnet.supervisor.problems import find_problems
 from cartnet.tools.backup.archive_file import create_archive
 from tests.shop.memory import counting_bytes, memory_seams
 from tests.supervisor.statuses import cluster
 from tests.verification.offline.cluster_files import topology
-
-if TYPE_CHECKING:
-    from cartnet.replication.replica.status import BackupStatus
 
 HOUR = 3600
 DAY = 24 * HOUR

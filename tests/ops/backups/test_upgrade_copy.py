@@ -1,7 +1,5 @@
 """The copy from before an upgrade is made once, whole, and only when it is needed."""
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Changing the email address of an account's orders, on PostgreSQL."""
 
-from __future__ import annotations
-
 from cartnet.base.contact import Contact
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.customers.commands import ChangeOrderEmail

@@ -1,7 +1,5 @@
 """Two processes add the same staff member or sale at once."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import gatherResults
 
 from cartnet.replication.objects.commands import Command, CommandRejected

@@ -1,7 +1,5 @@
 """Second factors on PostgreSQL, with codes from oathtool."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path

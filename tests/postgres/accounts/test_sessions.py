@@ -1,7 +1,5 @@
 """The idle timeout of sessions on PostgreSQL."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.trial.unittest import TestCase
 

@@ -1,7 +1,5 @@
 """Tests for ``cartnet copy``, using replica files that are built without a cluster."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Callable

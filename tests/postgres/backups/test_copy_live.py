@@ -1,7 +1,5 @@
 """A real cluster is copied into a database and back, and customers lose nothing."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.postgres.copied_orders import events

@@ -1,7 +1,5 @@
 """Payments, cancellations and the order feed survive a copy in both directions."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

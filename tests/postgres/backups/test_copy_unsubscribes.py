@@ -1,7 +1,5 @@
 """Unsubscribes and the key of their links survive a copy in both directions."""
 
-from __future__ import annotations
-
 from cartnet.base import versions
 from cartnet.shop.unsubscribes.commands import CreateUnsubscribeKey, RecordUnsubscribe
 from tests.postgres.copied_shop import CopiedShop

@@ -1,7 +1,5 @@
 """A shop on PostgreSQL uploads only bases."""
 
-from __future__ import annotations
-
 from tests.shop.pictures.photos import small
 from tests.system.backups.offsite_shop import (
     buy,

@@ -1,7 +1,5 @@
 """``cartnet restore`` into a database, and the files that are copied out of one."""
 
-from __future__ import annotations
-
 import os
 import time
 from contextlib import closing

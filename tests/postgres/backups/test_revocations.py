@@ -1,7 +1,5 @@
 """A shop on PostgreSQL records its revocations, and a restore carries them over."""
 
-from __future__ import annotations
-
 import sqlite3
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Backups of a shop in PostgreSQL."""
 
-from __future__ import annotations
-
 from math import inf
 from pathlib import Path
 

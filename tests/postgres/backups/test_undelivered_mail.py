@@ -1,7 +1,5 @@
 """A copy keeps undelivered mails, except those whose events it lacks."""
 
-from __future__ import annotations
-
 from cartnet.shop.notifications.commands import RecordMailFailure, UpdateSubscriber
 from tests.postgres.copied_orders import OrderDriver
 from tests.postgres.copied_shop import CopiedShop

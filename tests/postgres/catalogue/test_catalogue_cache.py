@@ -1,8 +1,6 @@
 """The cache of a large catalogue in a shop on PostgreSQL."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 from tests.postgres.processes import process
 from tests.system.customers import RetryingClient
@@ -13,9 +11,6 @@ from tests.system.shop.large_catalogue import (
     read_until,
     shows,
 )
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 
 def test_carts_and_watchers_follow_an_import(tmp_path: Path, engine: str) -> None:

@@ -1,7 +1,5 @@
 """Dated sales and price history on PostgreSQL, where several processes write."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from pathlib import Path

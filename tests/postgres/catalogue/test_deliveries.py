@@ -1,7 +1,5 @@
 """Deliveries, when two processes race."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.deliveries import AddDelivery

@@ -1,7 +1,5 @@
 """Import jobs on PostgreSQL, where checkouts run at the same time as their steps."""
 
-from __future__ import annotations
-
 from functools import partial
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """A shop on PostgreSQL tells its owner about low stock, through a mail server."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import Deferred, gatherResults
 
 from cartnet.shop.notifications import daily_job

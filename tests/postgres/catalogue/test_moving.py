@@ -1,7 +1,5 @@
 """Copied pictures, handles and redirects on PostgreSQL."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

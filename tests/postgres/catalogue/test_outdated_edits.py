@@ -1,7 +1,5 @@
 """Two processes on one database save edits of the same version at once."""
 
-from __future__ import annotations
-
 from cartnet.base.errors import ApiError
 from tests.postgres.two_processes import concurrently
 from tests.postgres.whole_process import (

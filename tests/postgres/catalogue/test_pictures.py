@@ -1,7 +1,5 @@
 """Pictures in PostgreSQL, and on their way between the engines."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from dataclasses import replace

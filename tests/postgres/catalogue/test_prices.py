@@ -1,7 +1,5 @@
 """Checkouts on PostgreSQL use sales, the tax table and the rules of codes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A sale, a restricted code and the tax table in one order, on PostgreSQL."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from tests.shop.tax_table.ohio import SETTINGS

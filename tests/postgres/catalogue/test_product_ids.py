@@ -1,7 +1,5 @@
 """Product ids work on PostgreSQL, and survive ``cartnet copy`` and a restore."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Product reviews on PostgreSQL, while two processes write them at once."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue.commands import (
     AddImportItems,

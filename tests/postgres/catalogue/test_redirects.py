@@ -1,7 +1,5 @@
 """The addresses of removed variants and former categories on PostgreSQL."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Renaming a category on PostgreSQL, while other processes sell and edit."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from functools import partial

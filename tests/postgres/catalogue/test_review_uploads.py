@@ -1,7 +1,5 @@
 """Uploading reviews to a shop on PostgreSQL, also through two processes at once."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from contextlib import closing

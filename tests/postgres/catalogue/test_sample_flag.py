@@ -1,7 +1,5 @@
 """``twistd cartnet --sample`` on PostgreSQL."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.system.sample_shop import (

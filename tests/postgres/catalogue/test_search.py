@@ -1,7 +1,5 @@
 """The search index in PostgreSQL."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

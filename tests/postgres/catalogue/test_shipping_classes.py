@@ -1,7 +1,5 @@
 """Random mixed carts against the price model, on both engines."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 from random import Random

@@ -1,7 +1,5 @@
 """Tests of succession on PostgreSQL, also beside other processes."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """The tax table on PostgreSQL, and its way from one engine to the other."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import gatherResults
 
 from cartnet.shop.tax_table.commands import DiscardTaxRates, RemoveTaxTable

@@ -1,7 +1,5 @@
 """Nothing is lost or duplicated when a process, a connection or the server fails."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from http.client import HTTPConnection

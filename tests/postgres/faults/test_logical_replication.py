@@ -1,7 +1,5 @@
 """Logical replication copies no sequences, yet a moved shop uses no number twice."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import Deferred, gatherResults
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """A database that has lost its last commits hands out no id, number or cursor twice."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from functools import partial

@@ -1,7 +1,5 @@
 """Patroni and etcd replace a lost primary while customers shop."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

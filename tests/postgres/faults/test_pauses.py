@@ -1,7 +1,5 @@
 """A paused process makes requests late, but does not make them fail (L9)."""
 
-from __future__ import annotations
-
 from tests.postgres.processes import process
 from tests.system.clusters import temporary_cluster
 from tests.system.pauses import TIMING, check_pauses

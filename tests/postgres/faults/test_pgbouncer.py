@@ -1,7 +1,5 @@
 """The shop works behind a real PgBouncer that pools by transaction."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

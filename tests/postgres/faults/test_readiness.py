@@ -1,7 +1,5 @@
 """``/readyz`` and the log explain why the database is unusable."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from http.client import HTTPConnection
 from pathlib import Path

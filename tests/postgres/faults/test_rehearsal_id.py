@@ -1,7 +1,5 @@
 """A database that does not answer cannot keep a process from starting."""
 
-from __future__ import annotations
-
 from cartnet.postgres import rehearsal
 
 

@@ -1,7 +1,5 @@
 """A database that may have lost commits keeps its unpaid orders for a review."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from cartnet.config.shop import ShopConfig

@@ -1,7 +1,5 @@
 """Measures the cost of some reads on either engine, while a shard gains orders."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Copies an order many times, and counts the cost of a query on either engine."""
 
-from __future__ import annotations
-
 import json
 from types import SimpleNamespace
 from unittest.mock import patch

@@ -1,7 +1,5 @@
 """Additions, with two processes on one database."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from cartnet.base.limits import ADDITIONS_MAX

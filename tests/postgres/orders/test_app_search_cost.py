@@ -1,7 +1,5 @@
 """An app's search that finds nothing reads little more than the table of orders."""
 
-from __future__ import annotations
-
 from cartnet.shop.orders.search import conditions
 from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.pricing.results import Choice

@@ -1,7 +1,5 @@
 """The ledger on PostgreSQL, with processes that all run the books' job at once."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

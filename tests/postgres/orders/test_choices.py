@@ -1,7 +1,5 @@
 """Choices on PostgreSQL, also while another process edits their list."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.carts.commands import AddToCart

@@ -1,7 +1,5 @@
 """Sending an order's confirmation again, on PostgreSQL."""
 
-from __future__ import annotations
-
 from cartnet.base.contact import Contact
 from cartnet.base.limits import RESENDS_MAX
 from cartnet.shop.checkout.commands import BeginCheckout

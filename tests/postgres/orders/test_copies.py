@@ -1,7 +1,5 @@
 """Copies and successors, with two processes on one database."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """The stories in which several features meet, on PostgreSQL."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.postgres.market import markets_on

@@ -1,7 +1,5 @@
 """Delayed payments and disputes on PostgreSQL, where processes report them at once."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.internet.defer import gatherResults

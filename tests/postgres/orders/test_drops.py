@@ -1,7 +1,5 @@
 """On PostgreSQL too, an item waits for its ``available_from``, and then opens."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.postgres.market import markets_on

@@ -1,7 +1,5 @@
 """PostgreSQL agrees with the model of exchanges, to the unit and the cent."""
 
-from __future__ import annotations
-
 from tests.postgres.whole_process import (
     DatabaseTestCase,
     Process,

@@ -1,7 +1,5 @@
 """Refunds race with exchanges, with two processes on one database."""
 
-from __future__ import annotations
-
 from tests.postgres.two_processes import concurrently, outcome
 from tests.postgres.whole_process import (
     DatabaseTestCase,

@@ -1,7 +1,5 @@
 """An order and its additions follow each other on PostgreSQL."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.postgres.market import markets_on

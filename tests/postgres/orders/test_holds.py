@@ -1,7 +1,5 @@
 """Every way out gives the same answer for each kind of hold on PostgreSQL too."""
 
-from __future__ import annotations
-
 import msgspec
 from twisted.internet import reactor
 from twisted.internet.task import deferLater

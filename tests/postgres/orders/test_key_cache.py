@@ -1,7 +1,5 @@
 """A cached list of sort keys on PostgreSQL, where events can commit out of order."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import product
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """The index of orders on PostgreSQL."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from twisted.internet.defer import gatherResults

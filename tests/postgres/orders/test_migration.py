@@ -1,7 +1,5 @@
 """An account's deletion does not miss a copy that the migration is passing to it."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from cartnet.base import versions

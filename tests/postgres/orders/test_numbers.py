@@ -1,7 +1,5 @@
 """Raising the next order number, which PostgreSQL draws from a sequence."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.orders.next_number import SetNextOrderNumber

@@ -1,7 +1,5 @@
 """Orders on invoice, and the debts that block an erasure, on PostgreSQL."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import pytest

@@ -1,7 +1,5 @@
 """Codes that work once per customer, whose rows PostgreSQL does not lock."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The hashes of client addresses expire on PostgreSQL too."""
 
-from __future__ import annotations
-
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.tables import OrderClientRow
 from tests.postgres.two_processes import TwoProcessTestCase

@@ -1,7 +1,5 @@
 """The queries for numbered pages, and repeated writes, on PostgreSQL."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import product
 from random import Random

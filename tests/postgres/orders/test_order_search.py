@@ -1,7 +1,5 @@
 """Finding orders and exporting and erasing a guest's data on PostgreSQL."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Swaps and invoice orders have the same results in the table on PostgreSQL."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.postgres.market import markets_on

@@ -1,7 +1,5 @@
 """Orders on PostgreSQL stay consistent under concurrent commands."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """The owners of orders, with two processes on one database."""
 
-from __future__ import annotations
-
 from tests.postgres.two_processes import concurrently, outcome
 from tests.postgres.whole_process import (
     DatabaseTestCase,

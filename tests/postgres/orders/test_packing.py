@@ -1,7 +1,5 @@
 """A packer has the same orders and limits on PostgreSQL."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.fake_stripe.server import FakeStripe

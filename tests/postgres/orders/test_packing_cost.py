@@ -3,8 +3,6 @@
 The cost is counted in steps on SQLite, and in buffers on PostgreSQL.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from cartnet.shop.orders.search import finder

@@ -1,7 +1,5 @@
 """Pre-orders and personal texts, when two processes race."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import gatherResults
 
 from cartnet.shop.carts.commands import AddToCart, SetCartTexts

@@ -1,7 +1,5 @@
 """On PostgreSQL too, a quote and a trial link promise only what holds."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.postgres.market import markets_on

@@ -1,7 +1,5 @@
 """A shop on PostgreSQL sends each request for a review once, through a mail server."""
 
-from __future__ import annotations
-
 from twisted.internet import reactor
 from twisted.internet.task import deferLater
 

@@ -1,7 +1,5 @@
 """The order search finds the same spellings on PostgreSQL as on SQLite."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from cartnet.shop.orders import contacts

@@ -1,7 +1,5 @@
 """The overview's table of sources adds up on PostgreSQL."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.postgres.market import markets_on

@@ -1,7 +1,5 @@
 """Orders that staff enter, on PostgreSQL."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.shop.catalogue.commands import SetStock

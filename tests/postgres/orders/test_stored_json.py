@@ -1,7 +1,5 @@
 """Queries read the fields of stored JSON on both engines, however it is laid out."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 

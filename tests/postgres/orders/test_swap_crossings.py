@@ -1,7 +1,5 @@
 """On PostgreSQL too, swaps work together with the shop's other features."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.postgres.market import markets_on

@@ -1,7 +1,5 @@
 """Swaps, exchanges and their restocks lock every item that they change, in order."""
 
-from __future__ import annotations
-
 from random import Random
 
 import psycopg

@@ -1,7 +1,5 @@
 """Swaps that race other changes, with two processes on one database."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import msgspec

@@ -1,7 +1,5 @@
 """Settings, discount codes and refunds stay consistent under concurrent commands."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """The limit on a customer's unpaid units on PostgreSQL."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.shop.checkout.commands import BeginCheckout

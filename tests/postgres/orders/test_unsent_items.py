@@ -1,7 +1,5 @@
 """On PostgreSQL too, only goods that were sent are reviewed and named in requests."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 import pytest

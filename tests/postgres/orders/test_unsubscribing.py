@@ -1,7 +1,5 @@
 """Unsubscribing on PostgreSQL, where a sequence holds the last order number."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.unsubscribes.commands import RecordUnsubscribe

@@ -1,7 +1,5 @@
 """Unrelated work never waits for the same advisory lock."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Checkouts commit in parallel, and the feeds miss nothing that is numbered later."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

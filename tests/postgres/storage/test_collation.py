@@ -1,7 +1,5 @@
 """Text is compared as SQLite compares it, whatever the database's collation is."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

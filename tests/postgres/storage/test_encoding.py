@@ -1,7 +1,5 @@
 """A shop in a database whose encoding is not UTF8."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

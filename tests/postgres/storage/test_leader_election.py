@@ -1,7 +1,5 @@
 """One process at a time holds the leader's lock, and another takes over."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import psycopg

@@ -1,7 +1,5 @@
 """Reading a group's objects within a transaction."""
 
-from __future__ import annotations
-
 from cartnet.shop.catalogue.tables import ImportedItemRow
 from tests.postgres.two_processes import TwoProcessTestCase
 

@@ -1,7 +1,5 @@
 """Creating the tables, and migrating them while older processes keep running."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path

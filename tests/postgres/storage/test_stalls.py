@@ -1,7 +1,5 @@
 """Transactions and searches survive a stall of this process, or of another one."""
 
-from __future__ import annotations
-
 import time
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Tests for the connection pool, pipelined transactions and notifications."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Visits on PostgreSQL, where the batches of two processes run concurrently."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
 
 from cartnet.shop.visits.commands import RecordVisits

@@ -4,8 +4,6 @@ Without arguments, this records the random logs of that release's format version
 the path of a log that you have written, it fills in the log's results and digests.
 """
 
-from __future__ import annotations
-
 import sys
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Random accounts, checkouts, payments and refunds."""
 
-from __future__ import annotations
-
 import json
 from typing import Any, Final
 

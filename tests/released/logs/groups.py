@@ -1,7 +1,5 @@
 """A shop's groups, and the release's commands for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache
 from random import Random

@@ -1,7 +1,5 @@
 """A group with one member on the previous release and one on today's code."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Runs a shop's random actions on the previous release and on today's code."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack, closing
 from functools import cache
 from typing import Final

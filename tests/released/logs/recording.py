@@ -3,8 +3,6 @@
 A file has one JSON object on each line. A :class:`Header` begins each of its logs.
 """
 
-from __future__ import annotations
-
 import lzma
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping

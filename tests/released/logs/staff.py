@@ -1,7 +1,5 @@
 """Random changes to the catalogue, the settings, the staff and the shard map."""
 
-from __future__ import annotations
-
 import json
 from typing import Any, Final
 

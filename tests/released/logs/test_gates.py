@@ -4,8 +4,6 @@ A gate's evidence is the log ``recordings/gates/GATE.jsonl`` if there is one, an
 otherwise the random logs of the format version before the gate.
 """
 
-from __future__ import annotations
-
 import runpy
 from functools import lru_cache
 from pathlib import Path

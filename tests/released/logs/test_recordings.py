@@ -1,7 +1,5 @@
 """Today's rules give the results and digests that each release has recorded."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -1,7 +1,5 @@
 """Random logs give the same results, rows and digests in both releases."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

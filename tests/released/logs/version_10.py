@@ -1,7 +1,5 @@
 """Random commands of format version 10: staff orders, holds, renames and more."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from tests.released.logs.groups import CODES, ITEMS

@@ -1,7 +1,5 @@
 """Random commands of format version 11: pre-orders, personal texts and follow-ups."""
 
-from __future__ import annotations
-
 from tests.released.logs.groups import CODES, ITEMS
 from tests.released.logs.version_10 import Version10Customers, Version10Staff
 

@@ -1,7 +1,5 @@
 """Random commands of format version 12: delays, late payments and open exchanges."""
 
-from __future__ import annotations
-
 from tests.released.logs.groups import ITEMS
 from tests.released.logs.version_11 import (
     DATES,

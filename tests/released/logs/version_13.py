@@ -1,7 +1,5 @@
 """Random commands of format version 13: product reviews, closing and shipping holds."""
 
-from __future__ import annotations
-
 import json
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Random commands of format version 14: swaps, additions, unsubscribes and visits."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 

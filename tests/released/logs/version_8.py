@@ -1,7 +1,5 @@
 """Random commands of format version 8: the books, disputes, withdrawals and more."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 

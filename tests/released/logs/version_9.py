@@ -1,7 +1,5 @@
 """Random commands of format version 9: sales, the tax table, apps and more."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from tests.released.logs.groups import CODES, ITEMS

@@ -1,7 +1,5 @@
 """Run the latest release, and write those of its two archives that are missing."""
 
-from __future__ import annotations
-
 import copy
 import re
 import shutil

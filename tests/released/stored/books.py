@@ -1,7 +1,5 @@
 """The actions that give the stored shop the data of format version 8."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any, Final, override

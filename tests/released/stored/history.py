@@ -1,7 +1,5 @@
 """The actions of staff and customers that give the stored shop every kind of data."""
 
-from __future__ import annotations
-
 import base64
 import json
 from hashlib import sha256

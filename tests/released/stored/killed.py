@@ -4,8 +4,6 @@
 The shop ran on three hosts, and the last of them died a few orders before the others.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from collections.abc import Iterator

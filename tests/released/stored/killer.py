@@ -1,7 +1,5 @@
 """Runs a release under load, kills it, and archives its files."""
 
-from __future__ import annotations
-
 import shutil
 import signal
 import sqlite3

@@ -3,8 +3,6 @@
 They are listed by hand, so that a migration that changes anything else fails a test.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 

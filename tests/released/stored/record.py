@@ -1,7 +1,5 @@
 """Recorded requests to the stored shop, with the responses that the release gave."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

@@ -1,7 +1,5 @@
 """The releases whose data is archived."""
 
-from __future__ import annotations
-
 import tarfile
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """The rows of the stored shop's replica files."""
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The stored shop's configuration, processes and clock."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

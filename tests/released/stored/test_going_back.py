@@ -1,7 +1,5 @@
 """After an upgrade on one server, the earlier release gets its shop back."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Today's code opens the shops that were killed under load, and loses no order."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from collections import Counter

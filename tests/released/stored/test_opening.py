@@ -1,7 +1,5 @@
 """Today's code opens what earlier releases stored, and gives the same responses."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The actions that give the stored shop the data of format version 11."""
 
-from __future__ import annotations
-
 from typing import Any, Final, override
 
 from tests.released.stored.features import ONE_TEA

@@ -1,7 +1,5 @@
 """The actions that give the stored shop the data of format version 13."""
 
-from __future__ import annotations
-
 import time
 from typing import Any, Final, override
 

@@ -1,7 +1,5 @@
 """Installs a release's templates, and records what the samples have reached."""
 
-from __future__ import annotations
-
 import ast
 import re
 import shutil

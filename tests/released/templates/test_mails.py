@@ -1,7 +1,5 @@
 """Every mail says in its HTML all that it says in its text."""
 
-from __future__ import annotations
-
 import email
 import email.policy
 from dataclasses import replace as replace_mail

@@ -1,7 +1,5 @@
 """Every page renders, and every item that is in stock can be put in the cart."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Fake group members with scripted replies, on a simulated network."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Coroutine
 from functools import partial

@@ -1,7 +1,5 @@
 """A slow member is waited for, and a silent one is noticed even between stalls."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Configurations and membership reports of one shard."""
 
-from __future__ import annotations
-
 from cartnet.config.configuration import Configuration, parse
 from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.replication.cluster.topology import group_of_addresses

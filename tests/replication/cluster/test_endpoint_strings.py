@@ -1,7 +1,5 @@
 """Tests of parsing server endpoint strings."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.cluster.endpoint_strings import ListenEndpoint, parse_endpoint

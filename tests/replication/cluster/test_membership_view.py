@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.printer import to_ini

@@ -1,7 +1,5 @@
 """Tests of groups, their members and the preferred leader."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.cluster.topology import (

@@ -1,7 +1,5 @@
 """Tests that the timing of flushes does not affect a state machine's results."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An upgrade creates the indexes that a later release defines on existing columns."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Tests of the object cache and its tables."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,16 +1,9 @@
 """Checks Raft's safety properties after every step of a test."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.replication.raft.leader import Leader
-from cartnet.replication.raft.messages import RequestVoteReply
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.messages import Entry, PeerMessage
-    from cartnet.replication.raft.reads import ConfirmedRead
-    from tests.replication.raft.replicas import Replica
+from cartnet.replication.raft.messages import Entry, PeerMessage, RequestVoteReply
+from cartnet.replication.raft.reads import ConfirmedRead
+from tests.replication.raft.replicas import Replica
 
 Identity = tuple[int, bytes]
 """An entry's term and command."""

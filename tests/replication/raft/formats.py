@@ -1,7 +1,5 @@
 """Formats messages and entries for the scripts' output."""
 
-from __future__ import annotations
-
 from cartnet.replication.raft.messages import (
     AppendEntries,
     AppendEntriesReply,

@@ -1,7 +1,5 @@
 """Runs a Raft group under random faults that one seed determines."""
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Callable
 from random import Random

@@ -1,10 +1,7 @@
 """Raft instances with simulated files, for the consensus tests."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from random import Random
-from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -16,11 +13,8 @@ from cartnet.replication.raft.messages import (
     PeerMessage,
     RequestVoteReply,
 )
-from cartnet.replication.raft.raft import Raft
+from cartnet.replication.raft.raft import AddressedMessage, Raft, Ready
 from cartnet.replication.raft.timing import Ticks
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import AddressedMessage, Ready
 
 BLANK = HardState()
 TICKS = Ticks.of(heartbeat=0.1, election_timeout=0.6, tick=TICK_SECONDS)

@@ -4,8 +4,6 @@ A script consists of directives. Each is followed by ``----`` and its expected o
 up to an empty line. Lines that start with ``#`` are comments.
 """
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Tests of voting during membership changes (chapter 4)."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

@@ -1,7 +1,5 @@
 """Tests of replicas whose database is new, rolled back or diverged."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

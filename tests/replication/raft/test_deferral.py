@@ -1,7 +1,5 @@
 """Tests of holding entries back from followers that the majority does not need."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec import Raw
 

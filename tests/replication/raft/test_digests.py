@@ -1,7 +1,5 @@
 """Tests of how replicas resolve different digests at the same index (S4)."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.raft.digests import DigestTracker

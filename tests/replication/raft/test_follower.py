@@ -1,7 +1,5 @@
 """Tests of how a follower handles stale, conflicting and repeated messages."""
 
-from __future__ import annotations
-
 from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Tests of a leader whose follower needs uncached or compacted entries."""
 
-from __future__ import annotations
-
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 

@@ -1,7 +1,5 @@
 """Compares ``Log`` with a plain list under random operations."""
 
-from __future__ import annotations
-
 import msgspec
 from hypothesis import strategies as st
 from hypothesis.stateful import (

@@ -1,7 +1,5 @@
 """Tests of election timeouts after the event loop has stalled."""
 
-from __future__ import annotations
-
 from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Tests of applying ahead of the local disk, and of announcing commits."""
 
-from __future__ import annotations
-
 from random import Random
 
 from msgspec import Raw

@@ -3,8 +3,6 @@
 ``CARTNET_SEED=N`` repeats one run, and ``CARTNET_SEEDS=N`` sets the number of runs.
 """
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -4,8 +4,6 @@
 each change.
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

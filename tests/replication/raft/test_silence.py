@@ -1,7 +1,5 @@
 """A stall excuses a peer's silence, but only for a while, and only once."""
 
-from __future__ import annotations
-
 from itertools import count
 
 from hypothesis import given

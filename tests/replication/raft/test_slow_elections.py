@@ -1,7 +1,5 @@
 """Elections on disks that are slow compared with the election timeout (L1)."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

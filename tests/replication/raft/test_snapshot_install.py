@@ -1,7 +1,5 @@
 """Tests of a follower that receives and installs a snapshot."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

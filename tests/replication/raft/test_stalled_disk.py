@@ -1,7 +1,5 @@
 """Tests of a leader whose disk has stalled (L3)."""
 
-from __future__ import annotations
-
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 

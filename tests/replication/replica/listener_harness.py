@@ -1,7 +1,5 @@
 """A listener with a fake responder, and in-memory connections to it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from itertools import count

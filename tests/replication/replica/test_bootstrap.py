@@ -1,7 +1,5 @@
 """Bootstrap, and the detection of lost or outdated files."""
 
-from __future__ import annotations
-
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 

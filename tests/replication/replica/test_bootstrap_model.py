@@ -1,7 +1,5 @@
 """A randomised model: a group bootstraps once, despite lost files and delays."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from random import Random
 from typing import Final

@@ -1,7 +1,5 @@
 """The fault gate: which events it delays, drops or lets through."""
 
-from __future__ import annotations
-
 from typing import Any, cast, override
 
 from twisted.internet.defer import Deferred, succeed

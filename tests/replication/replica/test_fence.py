@@ -1,7 +1,5 @@
 """Recognising a replica whose data predates a restore or recovery."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 

@@ -1,7 +1,5 @@
 """A read that is full of tiny lines is handled over several turns of the reactor."""
 
-from __future__ import annotations
-
 from tests.replication.replica.listener_harness import ListenerHarness
 
 COUNT = 1_500

@@ -1,7 +1,5 @@
 """A single wrong clock does not affect the timestamps of commands."""
 
-from __future__ import annotations
-
 from twisted.internet.task import Clock
 from twisted.logger import LogEvent, formatEvent
 from twisted.trial.unittest import SynchronousTestCase

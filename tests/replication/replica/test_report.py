@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 from random import Random
 from types import SimpleNamespace
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Scrubbing, and the classification of storage failures."""
 
-from __future__ import annotations
-
 import sqlite3
 from contextlib import closing
 from functools import partial

@@ -1,7 +1,5 @@
 """Snapshot transfers between drivers, with lost messages and failures."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The ticker reports how many ticks have passed."""
 
-from __future__ import annotations
-
 from twisted.internet.task import Clock
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase

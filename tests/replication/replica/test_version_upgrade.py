@@ -1,7 +1,5 @@
 """When a group upgrades its format version, and which peers it accepts."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from msgspec import Raw

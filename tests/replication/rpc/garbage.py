@@ -1,7 +1,5 @@
 """A deterministic fuzzer that mutates valid lines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from random import Random
 

@@ -1,7 +1,5 @@
 """Valid lines of the request protocol."""
 
-from __future__ import annotations
-
 from cartnet.replication.rpc.requests import encode_request
 
 SAMPLES = [

@@ -1,7 +1,5 @@
 """Direct and batched socket writes."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 from typing import Any, override

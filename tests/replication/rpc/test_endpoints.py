@@ -1,7 +1,5 @@
 """Opening ports from endpoint strings, on the real reactor."""
 
-from __future__ import annotations
-
 import socket
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Host name resolution with working, failing and unresponsive name servers."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from queue import SimpleQueue

@@ -1,29 +1,25 @@
 """A trivial state machine and a disk without threads, for storage tests."""
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 from twisted.internet.defer import Deferred, fail, succeed
 
+from cartnet.base.dbapi import Cursor
+from cartnet.base.environment import Disk
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import stored
+from cartnet.replication.objects.machine import CommandResult, Machine
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Entry
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.local_files import LocalFiles
 from cartnet.replication.storage.storage import Owner, Storage
 from cartnet.shop.accounts.results import ShardAssigned
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.base.environment import Disk
-    from cartnet.replication.objects.machine import CommandResult, Machine
 
 # Use the product's SQLite library, because two libraries do not share locks.
 sqlite: Any = importlib.import_module(choose_library()[0])

@@ -1,7 +1,5 @@
 """Connections that fail at a chosen step, and a base class for tests of storage."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

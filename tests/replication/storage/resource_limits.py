@@ -1,7 +1,5 @@
 """Context managers that make the process run out of a resource."""
 
-from __future__ import annotations
-
 import os
 import resource
 from collections.abc import Iterator

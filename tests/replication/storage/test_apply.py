@@ -1,7 +1,5 @@
 """Tests of schema migrations, through the log and through snapshots."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests of applying entries before they are logged and flushed."""
 
-from __future__ import annotations
-
 from random import Random
 
 from cartnet.replication.raft.messages import HardState, Incarnation

@@ -1,7 +1,5 @@
 """Tests of locking a database and checking its owner at start-up."""
 
-from __future__ import annotations
-
 import os
 import signal
 import stat

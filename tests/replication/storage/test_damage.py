@@ -1,7 +1,5 @@
 """Tests that opening a database detects any damage to storage's own tables."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from typing import Any

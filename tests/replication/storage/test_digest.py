@@ -1,7 +1,5 @@
 """Tests that the incremental digest always equals a recomputed one."""
 
-from __future__ import annotations
-
 import weakref
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests for what other programs and people do to a replica's files."""
 
-from __future__ import annotations
-
 import shutil
 from contextlib import closing
 from pathlib import Path

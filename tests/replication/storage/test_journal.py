@@ -1,7 +1,5 @@
 """Tests of the tables that store the log."""
 
-from __future__ import annotations
-
 import sqlite3
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests that small databases are scrubbed on opening, and large ones later."""
 
-from __future__ import annotations
-
 import threading
 from contextlib import closing
 from pathlib import Path

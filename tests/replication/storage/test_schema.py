@@ -1,7 +1,5 @@
 """Tests that damage to table definitions is detected."""
 
-from __future__ import annotations
-
 import sqlite3
 
 from twisted.trial.unittest import SynchronousTestCase

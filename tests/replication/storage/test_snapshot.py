@@ -1,7 +1,5 @@
 """Tests of taking and installing snapshots."""
 
-from __future__ import annotations
-
 import errno
 import tempfile
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 The tests wait for conditions, never for a fixed time.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import stat
@@ -13,13 +11,16 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
-from typing import TYPE_CHECKING, Any, override
+from typing import Any, override
 
 import msgspec
 from twisted.internet import reactor
 from twisted.internet.defer import CancelledError, Deferred, gatherResults
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 
+from cartnet.base.dbapi import Cursor
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage.database import ThreadedDisk, choose_library
 from cartnet.replication.storage.storage import (
@@ -39,11 +40,6 @@ from tests.replication.storage.doubles import (
     storage,
     till,
 )
-
-if TYPE_CHECKING:
-    from cartnet.base.dbapi import Cursor
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
 
 ENDLESS = (
     "WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n)"

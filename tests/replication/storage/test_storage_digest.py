@@ -1,7 +1,5 @@
 """Tests of how ``Storage`` records digests and scrubs its tables."""
 
-from __future__ import annotations
-
 import contextlib
 from pathlib import Path
 from typing import Any

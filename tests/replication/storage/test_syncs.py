@@ -1,7 +1,5 @@
 """Tests that failed syncs are detected, whether or not SQLite reports them."""
 
-from __future__ import annotations
-
 import errno
 import os
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests that reading in chunks returns the same rows as a plain query."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from itertools import islice
 from pathlib import Path

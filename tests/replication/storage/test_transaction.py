@@ -1,7 +1,5 @@
 """Tests that writes are atomic, and of how entries are applied and recovered."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from dataclasses import replace

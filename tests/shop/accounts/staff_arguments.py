@@ -1,7 +1,5 @@
 """Valid arguments for each staff call that needs some."""
 
-from __future__ import annotations
-
 from typing import Any
 
 ITEM = {"item": "A"}

@@ -1,7 +1,5 @@
 """A common password withholds staff rights, and is refused for staff on request."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from unittest import mock

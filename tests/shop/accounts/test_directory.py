@@ -1,7 +1,5 @@
 """Tests for the directory, and for the state that every group has."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew

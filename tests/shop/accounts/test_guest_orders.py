@@ -1,7 +1,5 @@
 """A guest's orders move to a new account in the same way on every replica."""
 
-from __future__ import annotations
-
 from cartnet.shop.accounts.commands import CreateAccount, CreateGuest
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.checkout.commands import (

@@ -1,7 +1,5 @@
 """Tests for the idle timeout of sessions."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """With ``if_absent``, adding a staff member or a sale replaces nothing."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for changing a customer's password, and for rehashing it at login."""
 
-from __future__ import annotations
-
 from typing import Any
 from unittest import mock
 

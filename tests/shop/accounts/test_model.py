@@ -1,8 +1,6 @@
 # ruff: noqa: RUF001 (these tests use confusable letters)
 """Checks accounts, sessions and their erasure against a simple model."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import pytest

@@ -1,7 +1,5 @@
 """A staff member and an API token with the same name are different callers."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Staff need their password to change their own account, however they name it."""
 
-from __future__ import annotations
-
 from tests.shop.orders.cases import MarketCase
 
 PASSWORD = "a few plain words"

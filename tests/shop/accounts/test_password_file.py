@@ -1,7 +1,5 @@
 """Tests for the file that holds the operator's generated password."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """``request_reset`` finds accounts by their email address, on every shard."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

@@ -1,7 +1,5 @@
 """Balancers and consoles enforce the rights that the call definitions declare."""
 
-from __future__ import annotations
-
 from cartnet.base.errors import ApiError
 from cartnet.shop.assembly.definitions import CALLS
 from cartnet.shop.sessions.users import RIGHTS

@@ -1,7 +1,5 @@
 """Tests for the state machine rules of accounts and sessions."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import SESSION_SECONDS_MAX

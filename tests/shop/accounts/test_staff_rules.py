@@ -1,7 +1,5 @@
 """Tests for the state machine rules of API tokens and staff rights."""
 
-from __future__ import annotations
-
 from unittest.mock import ANY
 
 from twisted.trial.unittest import SynchronousTestCase

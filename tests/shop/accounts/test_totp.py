@@ -1,7 +1,5 @@
 """Second factors, through a balancer."""
 
-from __future__ import annotations
-
 import base64
 from typing import Any
 from unittest import mock

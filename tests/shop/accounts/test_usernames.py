@@ -1,8 +1,6 @@
 # ruff: noqa: RUF001 (these tests use confusable letters)
 """Tests for valid, equivalent and confusable usernames."""
 
-from __future__ import annotations
-
 import unicodedata
 
 from hypothesis import example, given

@@ -1,7 +1,5 @@
 """Tests of address validation and layout, for every country in the library."""
 
-from __future__ import annotations
-
 import re
 from itertools import chain
 

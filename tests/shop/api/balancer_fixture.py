@@ -1,7 +1,5 @@
 """A balancer's router, connected to scripted groups that have one member each."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,20 +1,20 @@
 """The handlers of a shard and an inventory, on in-memory groups without sockets."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import msgspec
 from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.logger import LogEvent, Logger, formatEvent
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.config import shop as topology
+from cartnet.replication.replica.interfaces import RequestHandler
 from cartnet.replication.rpc.requests import decode_request, encode_request
 from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.assembly.definitions import CALL_TABLE
@@ -24,11 +24,6 @@ from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import FastHasher, MemoryGroup, counting_bytes, memory_seams
 from tests.shop.search.memory_disk import INDEX_PATH, MemoryDisk
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.replica.interfaces import RequestHandler
 
 REQUEST_TIMEOUT = 3.0
 

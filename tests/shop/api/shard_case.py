@@ -1,7 +1,5 @@
 """A base class for tests of a shard's handlers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase

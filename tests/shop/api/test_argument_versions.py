@@ -1,7 +1,5 @@
 """New calls and arguments shut out older releases without a rule of their own."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Annotated, Literal
 

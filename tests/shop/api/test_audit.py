@@ -1,7 +1,5 @@
 """Tests of the records that calls leave in the audit log."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import fail, succeed
 from twisted.trial.unittest import SynchronousTestCase
 

@@ -1,10 +1,7 @@
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 import msgspec
 from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
+from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
@@ -16,9 +13,6 @@ from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.request_context import RequestContext
 from tests.shop.api.groups_fixture import REPLICA, STRANGER, FakeConnection
 from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams, quiet
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
 
 
 class DispatcherTests(SynchronousTestCase):

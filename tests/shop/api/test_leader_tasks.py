@@ -1,7 +1,5 @@
 """A leader's task that keeps failing does not flood the log."""
 
-from __future__ import annotations
-
 from random import Random
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """An outdated edit is refused, and so is a condition that a group cannot check."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

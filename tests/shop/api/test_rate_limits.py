@@ -1,7 +1,5 @@
 """Tests of the configured rate limits per address, account and call."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.trial.unittest import SynchronousTestCase
 

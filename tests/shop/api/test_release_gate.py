@@ -1,7 +1,5 @@
 """The gate shuts out older processes once, and only for staff who use a new feature."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Rate limits for a client address that many shoppers share."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from twisted.internet.defer import DeferredList

@@ -1,7 +1,5 @@
 """Tests of the read that concurrent callers share."""
 
-from __future__ import annotations
-
 from typing import override
 
 import msgspec

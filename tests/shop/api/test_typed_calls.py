@@ -1,7 +1,5 @@
 """Calls are sent through their definitions, so that mypy checks them."""
 
-from __future__ import annotations
-
 import ast
 import re
 import subprocess

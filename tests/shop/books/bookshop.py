@@ -1,7 +1,5 @@
 """A whole shop in memory that runs the books' job."""
 
-from __future__ import annotations
-
 from cartnet.shop.books.job import BooksJob
 from tests.shop.market import PASSWORD, Market
 

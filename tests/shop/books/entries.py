@@ -1,7 +1,5 @@
 """Builds entries of the ledger."""
 
-from __future__ import annotations
-
 from cartnet.shop.books.results import LedgerEntry
 from cartnet.shop.documents.results import RateTotal
 

@@ -1,7 +1,5 @@
 """The sales to other EU countries, compared with the threshold for the home rates."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

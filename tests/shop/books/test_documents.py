@@ -1,7 +1,5 @@
 """When invoices and credit notes are written, what they say, and who may read them."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """The invoice of a free exchange names its original, and lists no refunded goods."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Guarantee B3 on random histories of an order, with Stripe's reports among them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

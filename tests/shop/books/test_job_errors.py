@@ -1,7 +1,5 @@
 """The job outlasts errors that no call's definition foresees."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 from cartnet.shop.books import job

@@ -1,7 +1,5 @@
 """The settings that an invoice gets with its number: notes, address fields and IBAN."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

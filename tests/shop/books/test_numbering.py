@@ -1,7 +1,5 @@
 """Series of numbers, and the job that hands them out under faults."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """A pre-order is invoiced when it is paid, and its invoice says so."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
 
 import msgspec

@@ -1,7 +1,5 @@
 """The journal and the tax report."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """Refunds that keep back a return fee. The order is 3 mugs and 2 books, for 81.58."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """The dates of documents, after the shop's clock has been wrong."""
 
-from __future__ import annotations
-
 from cartnet.shop.books.commands import NumberDocuments
 from tests.shop.books.entries import entry
 from tests.shop.log_fixture import inventory

@@ -1,7 +1,5 @@
 """The list of buyers, over two shards."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

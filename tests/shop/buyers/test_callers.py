@@ -1,7 +1,5 @@
 """Finding, exporting and erasing customers who have given no email address."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.buyers import queries, routes

@@ -1,7 +1,5 @@
 """The orders that decide a buyer's name, phone number and addresses."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

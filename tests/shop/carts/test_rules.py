@@ -1,7 +1,5 @@
 """Tests of carts in the state machine."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX

@@ -1,7 +1,5 @@
 """Encodes values as the inventory's responses carry them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

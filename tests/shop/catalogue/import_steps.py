@@ -1,7 +1,5 @@
 """Stages and finishes import jobs, and measures their work."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

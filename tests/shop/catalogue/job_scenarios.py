@@ -4,8 +4,6 @@ The twin applies each committed job as a small import, in one log entry. So it n
 an overlay or a merge, and the inventory under test must always look the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from random import Random
 from typing import Any

@@ -3,8 +3,6 @@
 A subclass supplies ``do``, ``read`` and ``wait``.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import count, product
 

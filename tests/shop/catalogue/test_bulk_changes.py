@@ -1,7 +1,5 @@
 """``change_items`` changes, adds and removes several items: all of them, or none."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

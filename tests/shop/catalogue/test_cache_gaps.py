@@ -1,7 +1,5 @@
 """A catalogue cache that jumps over revisions, as after following an empty replica."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 from cartnet.shop.catalogue.cache import CatalogueCache, InventoryEvent

@@ -1,7 +1,5 @@
 """``watch_items`` merges the stock changes of an item that many clients watch."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import msgspec

@@ -4,11 +4,10 @@ The model is an inventory that remembers every revision of its catalogue. Its fe
 its replicas lag by random amounts, and its responses arrive in random order.
 """
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Callable, Mapping
 from random import Random
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import msgspec
 import pytest
@@ -24,9 +23,6 @@ from cartnet.shop.catalogue.cache_tracker import FETCHES_IN_FLIGHT_MAX, ItemTrac
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.catalogue.encoded import raw
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
 
 pytestmark = pytest.mark.standard
 

@@ -1,7 +1,5 @@
 """A balancer's routes on a large catalogue, with scripted groups."""
 
-from __future__ import annotations
-
 from typing import Any, override
 
 import msgspec

@@ -1,7 +1,5 @@
 """Every field of ``ItemDetails`` works in all calls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A change with ``expected_price`` never overwrites a price that was edited since."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

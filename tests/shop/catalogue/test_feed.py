@@ -1,12 +1,11 @@
-from __future__ import annotations
-
 from random import Random
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import msgspec
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.internet.task import Clock
+from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
@@ -16,17 +15,13 @@ from cartnet.base.limits import (
     WATCH_KEEPALIVE_SECONDS,
 )
 from cartnet.replication.objects.commands import InitGroup
+from cartnet.replication.replica.interfaces import RequestHandler
 from cartnet.shop.catalogue import size
 from cartnet.shop.catalogue.commands import PutItem, RemoveItem, SetStock
 from cartnet.shop.catalogue.feed import CatalogueFeed
 from cartnet.shop.catalogue.rules import items
 from tests import examples
 from tests.shop.memory import MemoryGroup, memory_seams, quiet
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.replica.interfaces import RequestHandler
 
 REQUEST_TIMEOUT = 3.0
 

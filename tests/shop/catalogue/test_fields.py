@@ -1,7 +1,5 @@
 """Sale prices, untracked stock, named options, several pictures and large values."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An import job takes effect at once and as a whole, in entries of bounded size."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An import that is staged in parts is applied atomically and at most once."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The reply that tells a web server whether its cached pages are current."""
 
-from __future__ import annotations
-
 from cartnet.replication.objects.tables import CacheView, Tables
 from cartnet.shop.catalogue import page_revision
 from tests.shop.api.shard_case import ShardTestCase

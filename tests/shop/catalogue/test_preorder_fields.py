@@ -1,7 +1,5 @@
 """The catalogue's part of pre-orders and text fields."""
 
-from __future__ import annotations
-
 from calendar import monthrange
 from collections.abc import Iterator
 from itertools import product

@@ -1,7 +1,5 @@
 """A shop that renames categories charges what its twin does, which renames none."""
 
-from __future__ import annotations
-
 from functools import partial
 from unittest.mock import patch
 

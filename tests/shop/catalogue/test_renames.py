@@ -1,7 +1,5 @@
 """Renaming a category: its job, its refusals, and the links that follow it."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import msgspec

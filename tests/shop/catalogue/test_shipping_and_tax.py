@@ -1,7 +1,5 @@
 """An item's tax class, weight and shipping flag, in calls and in spreadsheets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

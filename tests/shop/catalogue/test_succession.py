@@ -1,7 +1,5 @@
 """Tests of succession, when a product loses variants or gets another group."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import TestCase
 
 from cartnet.base import versions

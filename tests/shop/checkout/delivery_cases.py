@@ -1,7 +1,5 @@
 """Tests, for both engines, that a quote and a trial link promise only what holds."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """Tests of the inventory's decisions about checkouts."""
 
-from __future__ import annotations
-
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 

@@ -1,7 +1,5 @@
 """A shard's waiting allocations share a request, and none can hold up the others."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import msgspec

@@ -1,7 +1,5 @@
 """The fast decoding of a checkout's arguments accepts only what strict parsing does."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import msgspec

@@ -1,7 +1,5 @@
 """The marks on a contact field decide where it is accepted, required and shown."""
 
-from __future__ import annotations
-
 import csv
 import dataclasses
 import io

@@ -1,7 +1,5 @@
 """Checkouts are a problem only if they keep failing through the shop's own fault."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

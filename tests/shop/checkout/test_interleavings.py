@@ -1,8 +1,6 @@
-from __future__ import annotations
-
 import itertools
 from collections import Counter
-from typing import TYPE_CHECKING, cast
+from typing import cast
 
 import pytest
 from hypothesis import HealthCheck
@@ -14,9 +12,11 @@ from hypothesis.stateful import (
     rule,
     run_state_machine_as_test,
 )
+from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.errors import LeadershipLostError
 from cartnet.shop.carts.results import CartFrozen
 from cartnet.shop.checkout.coordinator import (
@@ -24,15 +24,10 @@ from cartnet.shop.checkout.coordinator import (
     SETTLEMENT_RETRY_SECONDS_MAX,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.checkout.saga import SagaOutcome
 from cartnet.shop.orders.results import Order
 from tests import examples
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.saga import SagaOutcome
 
 pytestmark = pytest.mark.standard
 

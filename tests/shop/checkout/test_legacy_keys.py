@@ -1,7 +1,5 @@
 """A retry finds the order of release 0.6.0, which printed other address labels."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of the commands that pass between a shard and the inventory."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.shop import Terms

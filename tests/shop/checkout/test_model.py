@@ -1,7 +1,5 @@
 """Checkouts between shards and the inventory, with lost and repeated messages."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import strategies as st
 from hypothesis.stateful import (

@@ -1,7 +1,5 @@
 """A checkout keeps to the delivery details of its quote, also during an upgrade."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """Tests that the inventory never restocks more than an order took."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.checkout.commands import RequestedLine, Restock

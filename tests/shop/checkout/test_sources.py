@@ -1,7 +1,5 @@
 """A checkout's arrival gives its order a source, which is treated as personal data."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.notifications.mails.customer_mail import customer_mail

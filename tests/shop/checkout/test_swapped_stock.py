@@ -1,7 +1,5 @@
 """The inventory takes and returns the units of swaps and exchanges exactly once."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

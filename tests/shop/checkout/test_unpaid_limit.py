@@ -1,7 +1,5 @@
 """The limit on a customer's unpaid units, with payment on delivery and in races."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

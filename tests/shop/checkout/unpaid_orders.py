@@ -1,7 +1,5 @@
 """A shop that limits the units in a customer's unpaid orders."""
 
-from __future__ import annotations
-
 ON_DELIVERY = {"id": "on_delivery"}
 TRANSFER = {"id": "bank_transfer", "instructions": "IBAN"}
 

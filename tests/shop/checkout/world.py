@@ -1,24 +1,27 @@
 """A shard with a coordinator on each replica, and an inventory with faults."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from random import Random
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 import msgspec
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.task import Clock
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import InitGroup
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.replication.replica.interfaces import RequestHandler
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount, OpenSession
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.carts.results import Cart
 from cartnet.shop.catalogue import rules as inventory
 from cartnet.shop.catalogue.commands import SetStock
 from cartnet.shop.checkout.commands import (
@@ -28,18 +31,10 @@ from cartnet.shop.checkout.commands import (
     Restock,
 )
 from cartnet.shop.checkout.coordinator import Coordinator
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.checkout.saga import SagaOutcome
 from cartnet.shop.orders import rules as orders
 from tests.shop.memory import MemoryGroup, quiet
-
-if TYPE_CHECKING:
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.shop.carts.results import Cart
-    from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-    from cartnet.shop.checkout.saga import SagaOutcome
 
 REQUEST_TIMEOUT = 3.0
 INITIAL_STOCK = 100

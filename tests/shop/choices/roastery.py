@@ -1,7 +1,5 @@
 """A shop that grinds its coffee to order, and its tests for both engines."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -1,7 +1,5 @@
 """A customer can order only an item's listed choices, and the order keeps them."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

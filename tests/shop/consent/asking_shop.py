@@ -1,7 +1,5 @@
 """A shop that runs the job for review requests, and collects its mails."""
 
-from __future__ import annotations
-
 from cartnet.shop.product_reviews.requests.job import DAY_SECONDS, ReviewRequestJob
 from cartnet.shop.product_reviews.requests.tables import ReviewRequestRow
 from tests.shop.consent.consent_shop import ConsentShop

@@ -1,7 +1,5 @@
 """A bookshop whose customers agree to marketing emails."""
 
-from __future__ import annotations
-
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.orders.commands import ConfirmPayment
 from tests.shop.books.bookshop import ADDRESS, Bookshop

@@ -1,7 +1,5 @@
 """Checks, for both engines, that requests name only goods that were sent."""
 
-from __future__ import annotations
-
 
 def pay_for(shop, *names, **fields):
     """Return a paid order with consent for a mug, and for new items of these names."""

@@ -1,7 +1,5 @@
 """An order records the wording that its customer ticked, and nothing passes it on."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

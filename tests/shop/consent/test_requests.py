@@ -1,7 +1,5 @@
 """An order with consent gets one request for a review, and no other order gets any."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

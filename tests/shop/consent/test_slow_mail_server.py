@@ -1,7 +1,5 @@
 """An unsubscribe breaks off a request that a real mail server has not yet accepted."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.notifications.sending.mail import Mailer

@@ -1,7 +1,5 @@
 """The link and headers in a request for a review, and the owner's daily mail."""
 
-from __future__ import annotations
-
 import email
 
 import msgspec

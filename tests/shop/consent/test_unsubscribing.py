@@ -1,7 +1,5 @@
 """Unsubscribing voids the earlier consents of one address, on every shard."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64decode
 
 import pytest

@@ -1,7 +1,5 @@
 """A shop that runs the job for unsubscribing, and checks for both engines."""
 
-from __future__ import annotations
-
 from contextlib import contextmanager
 from unittest import mock
 

@@ -1,7 +1,5 @@
 """Backs up a ``CoffeeShop`` to a real file, and lets it trade on after a restore."""
 
-from __future__ import annotations
-
 from functools import partial
 from types import SimpleNamespace
 from unittest.mock import patch

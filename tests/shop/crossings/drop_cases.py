@@ -1,7 +1,5 @@
 """A drop with choices, a sale and a pre-order date, on both engines."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.crossings.shop import BUYER, DAY, EMAIL, HOUR, bags

@@ -1,7 +1,5 @@
 """An account's order on invoice, with an addition and an exchange, on both engines."""
 
-from __future__ import annotations
-
 from tests.shop.crossings.shop import BUYER, DAY, EMAIL, bags
 from tests.shop.preorders.workshop import refusal
 from tests.shop.staff_orders.entries import cancel, enter

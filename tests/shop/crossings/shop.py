@@ -1,7 +1,5 @@
 """A coffee shop in memory, with a packer, and a café as its customer."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 from unittest.mock import Mock

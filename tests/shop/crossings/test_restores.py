@@ -1,7 +1,5 @@
 """A restore meets a drop, orders on invoice, and the erasure of their customer."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Runs the shared stories on SQLite."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.crossings.drop_cases import Launches

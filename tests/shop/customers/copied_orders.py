@@ -3,8 +3,6 @@
 Each order has a label, and the customer of most labels is called Quill.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Tests of debts that run on both engines."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

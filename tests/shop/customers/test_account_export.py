@@ -1,7 +1,5 @@
 """Staff download what the owner of an account can download herself."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

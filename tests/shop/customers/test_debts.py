@@ -1,7 +1,5 @@
 """A recent debt keeps an order open, so its debtor can still be reminded."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

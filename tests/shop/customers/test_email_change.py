@@ -1,7 +1,5 @@
 """An account's open orders follow its email address."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

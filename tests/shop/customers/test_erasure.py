@@ -1,7 +1,5 @@
 """The orders that block an erasure, and the payment references that it removes."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

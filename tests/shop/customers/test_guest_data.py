@@ -1,7 +1,5 @@
 """Staff export and erase a guest's data by e-mail address."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

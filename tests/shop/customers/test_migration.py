@@ -1,7 +1,5 @@
 """The migration ends the same, however it is interrupted or repeated."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

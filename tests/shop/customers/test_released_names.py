@@ -1,7 +1,5 @@
 """A shard that returns after it was lost gives up the usernames that have moved."""
 
-from __future__ import annotations
-
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount
 from cartnet.shop.accounts.results import AccountCreated

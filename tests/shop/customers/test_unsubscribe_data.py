@@ -1,7 +1,5 @@
 """Downloads and erasure cover the record that an address has unsubscribed."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """The fixture of the tests for sales."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.dated_sales.shop import HatShop

@@ -1,7 +1,5 @@
 """An inventory with sales, whose log and clock a test controls."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """The calls for sales, through a balancer."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Prior prices agree with the notes of a customer who looks at an item every day."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import NamedTuple
 

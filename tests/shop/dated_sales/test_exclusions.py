@@ -1,7 +1,5 @@
 """An exclusion ends a sale for some items, and leaves the others alone."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.catalogue import view

@@ -1,7 +1,5 @@
 """An item's own sale has an exact price, and starts and ends by itself."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """The prior price is the lowest one in the 30 days before a reduction began."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Sales start, change and end, and reduce the prices that reads return."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

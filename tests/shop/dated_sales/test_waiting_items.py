@@ -1,7 +1,5 @@
 """For prior prices, an item that waits for its opening is not offered."""
 
-from __future__ import annotations
-
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ScheduledSale
 from cartnet.shop.sales.commands import AdvanceItemSales

@@ -1,7 +1,5 @@
 """Writing back an item that was read during a sale keeps its stored prices."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

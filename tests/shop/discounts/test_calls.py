@@ -1,7 +1,5 @@
 """Tests of discount codes through a balancer."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

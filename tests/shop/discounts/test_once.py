@@ -1,7 +1,5 @@
 """Discount codes that work once for each email address."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import msgspec

@@ -1,7 +1,5 @@
 """Tests of discount codes in the state machines."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.checkout.commands import RequestedLine

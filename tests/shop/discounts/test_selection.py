@@ -1,7 +1,5 @@
 """Codes that apply only to some items, or pay only for some shipping methods."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

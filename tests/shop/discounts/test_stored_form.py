@@ -1,7 +1,5 @@
 """Tests of codes whose stored form differs from the text that staff typed."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """Numbered documents, from the usual to the extreme."""
 
-from __future__ import annotations
-
 import io
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """The XML of EN 16931, checked by the standard's own XSD and Schematron."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
 from decimal import Decimal
 from random import Random

@@ -1,7 +1,5 @@
 """The PDF files, as pypdf and veraPDF read them."""
 
-from __future__ import annotations
-
 import io
 import re
 import struct

@@ -3,8 +3,6 @@
 The XSD and the Schematron of EN 16931 are those in the package factur-x.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

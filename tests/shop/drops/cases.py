@@ -1,7 +1,5 @@
 """Tests, for both engines, of items that can be ordered only from a set time."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """An item with ``available_from`` waits until that time, and then opens by itself."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """A model that follows each unit of an order. It imports nothing from cartnet."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 from decimal import ROUND_HALF_UP, Decimal

@@ -1,7 +1,5 @@
 """The replicas' state machines agree with the model, also after a restore."""
 
-from __future__ import annotations
-
 from itertools import count
 from pathlib import Path
 

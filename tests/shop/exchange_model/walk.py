@@ -1,7 +1,5 @@
 """Exchanges, refunds and cancels at random, and compares the shop with the model."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

@@ -1,7 +1,5 @@
 """Crosses every kind of hold with every way out of the shop, for both engines."""
 
-from __future__ import annotations
-
 from itertools import count
 from typing import NamedTuple, get_args
 

@@ -1,7 +1,5 @@
 """A shop in which Ada, whose account is on ``s1``, has also ordered as a guest."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.shop.accounts.calls import ASSIGN

@@ -1,7 +1,5 @@
 """``keep_order`` gives a guest's order to an account, on one shard or two."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

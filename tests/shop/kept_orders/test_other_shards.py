@@ -1,7 +1,5 @@
 """An account with orders on two shards, while calls fail and shards are down."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import fail, succeed
 

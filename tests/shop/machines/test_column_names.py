@@ -1,7 +1,5 @@
 """PostgreSQL's dialect recognises a text column by its name alone."""
 
-from __future__ import annotations
-
 from cartnet.shop.assembly.machines import TABLES
 
 STORED_WITH_BOTH_TYPES = {

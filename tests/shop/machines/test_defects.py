@@ -1,7 +1,5 @@
 """Regression tests for the defects that the original implementation had."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import CommandRejected

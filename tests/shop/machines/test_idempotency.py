@@ -1,7 +1,5 @@
 """Tests of idempotency keys (S6)."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX, QUANTITY_MAX

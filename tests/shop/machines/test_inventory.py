@@ -1,7 +1,5 @@
 """Tests of items and staff commands in the inventory's state machine."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from twisted.trial.unittest import SynchronousTestCase

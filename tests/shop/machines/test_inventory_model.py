@@ -1,7 +1,5 @@
 """Compares the inventory with a simple model under random command sequences."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Checks that new commands and tables are declared completely."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew

@@ -1,7 +1,5 @@
 """Compares a shard with a simple model under random command sequences."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Runs the job of a daily mail in a shop in memory, and collects what it sends."""
 
-from __future__ import annotations
-
 from cartnet.shop.machines import daily_notices
 from cartnet.shop.machines.daily_notices import LOW_STOCK
 from cartnet.shop.notifications.daily_job import POLL_SECONDS, DailyMailJob

@@ -1,7 +1,5 @@
 """A base class for tests of the mail queue, with a scripted mail server."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.internet.defer import Deferred

@@ -1,7 +1,5 @@
 """A whole shop in memory that collects the notices which it mails to its owner."""
 
-from __future__ import annotations
-
 from cartnet.base import versions
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.machines import owner_notices

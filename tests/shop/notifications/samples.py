@@ -1,7 +1,5 @@
 """Sample orders and shops for mails, and a reader of their HTML."""
 
-from __future__ import annotations
-
 from html.parser import HTMLParser
 
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """A base class for tests that send mail to a real SMTP server."""
 
-from __future__ import annotations
-
 import os
 import ssl
 import threading

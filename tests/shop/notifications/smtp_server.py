@@ -1,7 +1,5 @@
 """An aiosmtpd server on loopback whose replies a test can script."""
 
-from __future__ import annotations
-
 import asyncio
 import email
 import email.policy

@@ -1,7 +1,5 @@
 """The inventory's record of alerts, and of the shop's URLs that have answered."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from cartnet.shop.notifications.alert_rules import all_alerts, was_reached

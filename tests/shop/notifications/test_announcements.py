@@ -1,7 +1,5 @@
 """Mails about a delay go to many customers, so they yield to all other mails."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import Deferred
 
 from cartnet.shop.notifications.backlog import MAIL_BACKLOG_SECONDS

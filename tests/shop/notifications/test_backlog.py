@@ -1,7 +1,5 @@
 """The age of the oldest waiting mail is known from the inventory's tables alone."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 from twisted.internet.task import deferLater

@@ -1,7 +1,5 @@
 """One client address causes few mails about orders that were never paid or shipped."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

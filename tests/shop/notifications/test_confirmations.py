@@ -1,7 +1,5 @@
 """Staff send an order's confirmation, or its request to pay, again."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -1,7 +1,5 @@
 """The mails about corrections and further parcels. A staff note has none."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.shop import ShopConfig

@@ -1,7 +1,5 @@
 """A daily mail is sent at most once in 24 hours, and no notice is lost."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

@@ -1,7 +1,5 @@
 """Delivery to subscribers that fail or hang, and across changes of leader."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 from unittest import mock

@@ -1,7 +1,5 @@
 """Mails state the delivery time that their order was promised."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

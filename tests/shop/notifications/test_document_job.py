@@ -1,7 +1,5 @@
 """Mails with invoices and credit notes, in a whole shop in memory."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 from twisted.logger import Logger

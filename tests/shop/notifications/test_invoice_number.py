@@ -1,7 +1,5 @@
 """The shipping mail names an invoice, which is numbered only after the shipment."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

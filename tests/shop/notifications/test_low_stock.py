@@ -1,7 +1,5 @@
 """The owner is told when a sale takes an item down to ``low_stock``, or to 0."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.notifications.daily_job import DAY_SECONDS

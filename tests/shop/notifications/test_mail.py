@@ -1,7 +1,5 @@
 """Tests for the contents of order mails."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import msgspec

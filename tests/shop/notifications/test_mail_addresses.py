@@ -1,7 +1,5 @@
 """Tests for validating and encoding e-mail addresses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

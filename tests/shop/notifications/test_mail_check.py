@@ -1,7 +1,5 @@
 """The test mail against aiosmtpd: its advice for each failure, and its call."""
 
-from __future__ import annotations
-
 import socket
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Mails carry the shop's brand and language, and go out even without the logo."""
 
-from __future__ import annotations
-
 import email
 import email.policy
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """One mailbox gets few mails about orders that were never paid or shipped."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

@@ -1,7 +1,5 @@
 """Order mails link to the products' pictures, and go out even without them."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred, fail
 

@@ -1,7 +1,5 @@
 """Single mails are deferred, retried or abandoned while the others go out."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

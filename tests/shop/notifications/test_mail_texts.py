@@ -1,7 +1,5 @@
 """Order mails have the private link, the order's currency and no internal note."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from cartnet.base.contact import Contact

@@ -1,7 +1,5 @@
 """The owner's notices, in a whole shop in memory."""
 
-from __future__ import annotations
-
 import base64
 
 import pytest

@@ -1,7 +1,5 @@
 """The mails about an order that is shipped first, and paid on invoice."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

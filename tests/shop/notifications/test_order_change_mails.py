@@ -1,7 +1,5 @@
 """The mails about a swap and an addition, and a confirmation that is sent again."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from msgspec.structs import replace

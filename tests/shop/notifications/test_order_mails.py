@@ -1,7 +1,5 @@
 """Tests of the mails that a customer gets over the life of a real order."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from msgspec.structs import replace

@@ -1,7 +1,5 @@
 """Mails about a payment method of the owner's own, such as Venmo."""
 
-from __future__ import annotations
-
 import email
 import email.policy
 

@@ -1,7 +1,5 @@
 """Pings to a real HTTP server that answers as heartbeat monitors do."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet import reactor
 from twisted.internet.defer import CancelledError, Deferred

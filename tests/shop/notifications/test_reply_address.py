@@ -1,7 +1,5 @@
 """Replies to a sender like noreply@ go to the address in the contact details."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The limit on one mailbox's password reset mails cannot lock a buyer out."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.task import Clock
 

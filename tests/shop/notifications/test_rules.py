@@ -1,7 +1,5 @@
 """The inventory's record of undelivered mails."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.notifications import rules as undelivered

@@ -1,7 +1,5 @@
 """The mailer against aiosmtpd: addresses, replies, timeouts, TLS and authentication."""
 
-from __future__ import annotations
-
 import os
 import ssl
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Interpreting SMTP replies, whatever text a server sends."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

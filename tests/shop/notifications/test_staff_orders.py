@@ -1,7 +1,5 @@
 """The mails about orders that staff have entered."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

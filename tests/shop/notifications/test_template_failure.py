@@ -1,7 +1,5 @@
 """A mail whose HTML fails is sent as plain text, and a problem says why."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from twisted.internet.threads import deferToThreadPool

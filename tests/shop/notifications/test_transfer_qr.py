@@ -1,7 +1,5 @@
 """The EPC QR code of a transfer, read by zbarimg from the mail and from the API."""
 
-from __future__ import annotations
-
 import email
 import email.policy
 import subprocess

@@ -1,7 +1,5 @@
 """The owner hears of orders that await a bank transfer, but cannot be flooded."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred

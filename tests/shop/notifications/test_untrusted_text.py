@@ -1,7 +1,5 @@
 """Text that a guest controls cannot turn a mail to a stranger into spam."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

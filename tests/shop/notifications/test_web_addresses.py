@@ -1,7 +1,5 @@
 """Web addresses in the owner's texts become links, and nothing else does."""
 
-from __future__ import annotations
-
 from urllib.parse import urlsplit
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for webhooks, against a real HTTP server."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac

@@ -1,7 +1,5 @@
 """Customers whose names can be typed in several ways, for both engines' searches."""
 
-from __future__ import annotations
-
 from cartnet.base.contact import Contact
 
 CALLERS = [

@@ -1,7 +1,5 @@
 """SQL that fills a shard of either engine with many paid and shipped orders."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 FIRST = 1_000_000

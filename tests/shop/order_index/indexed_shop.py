@@ -1,7 +1,5 @@
 """A shop in memory whose orders the test indexes."""
 
-from __future__ import annotations
-
 from cartnet.shop.order_index.indexer import INDEX_ORDERS
 from cartnet.shop.orders.tables import NOT_INDEXED
 from tests.shop.books.bookshop import ADDRESS, Bookshop

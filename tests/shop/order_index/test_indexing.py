@@ -1,7 +1,5 @@
 """Filling the index of orders, and erasing addresses from it."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

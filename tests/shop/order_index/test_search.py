@@ -1,7 +1,5 @@
 """Searches give the same results with any state of the index, at a bounded cost."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.order_index import indexer

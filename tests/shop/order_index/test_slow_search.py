@@ -1,7 +1,5 @@
 """A search that has run out of time continues when it is repeated."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """Random changes to an order, and a check of the SQL for lists, for both engines."""
 
-from __future__ import annotations
-
 from typing import get_args
 
 from msgspec.structs import replace

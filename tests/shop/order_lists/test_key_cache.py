@@ -1,7 +1,5 @@
 """A cached list of sort keys equals the result of a plain query, amid writes."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import product
 from random import Random

@@ -1,7 +1,5 @@
 """Numbered pages of two shards' orders, compared with a sorted list."""
 
-from __future__ import annotations
-
 from functools import partial
 from random import Random
 from typing import get_args

@@ -1,7 +1,5 @@
 """The calls for programs that repeat their writes, and know orders by number."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Describes the stock, money, documents and texts of a shop in short phrases."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from tests.shop.order_table.shop import ITEMS

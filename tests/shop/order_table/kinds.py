@@ -1,7 +1,5 @@
 """The kinds of order. Each function makes one, and returns its id."""
 
-from __future__ import annotations
-
 from tests.shop.order_table.shop import BUYER, REFERENCE
 
 KINDS = {}

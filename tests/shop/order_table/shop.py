@@ -1,7 +1,5 @@
 """A shop in memory that sells every kind of order, and takes every way to pay."""
 
-from __future__ import annotations
-
 from itertools import count
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """The things that can happen to an order next."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The pairs of a kind and a step, and the check of one pair's result."""
 
-from __future__ import annotations
-
 import tomllib
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Reviews and consent to marketing, for every kind of order and after every step."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import pytest

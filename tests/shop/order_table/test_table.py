@@ -1,7 +1,5 @@
 """Every kind of order has the right result after every step."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.fake_stripe.server import FakeStripe

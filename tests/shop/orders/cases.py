@@ -1,7 +1,5 @@
 """Base classes for tests of orders: on one shard, and behind a balancer."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Tests of a packer's orders and limits that run on both engines."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

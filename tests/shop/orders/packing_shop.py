@@ -1,7 +1,5 @@
 """A shop with a staff member and a token that have only the right ``packing``."""
 
-from __future__ import annotations
-
 from cartnet.base.errors import ApiError
 from tests.shop.order_table.shop import TableShop
 from tests.shop.staff_orders.entries import token

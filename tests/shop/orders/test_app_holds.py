@@ -1,7 +1,5 @@
 """Programs put orders on hold, and they or staff release them."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.limits import ORDER_CHANGES_MAX

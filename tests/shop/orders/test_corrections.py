@@ -1,7 +1,5 @@
 """Billing details, corrections, staff notes and further parcels."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

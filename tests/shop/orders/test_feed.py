@@ -1,7 +1,5 @@
 """Tests of reading the order feed while shards lose replicas or data."""
 
-from __future__ import annotations
-
 from typing import Any, cast
 
 import msgspec

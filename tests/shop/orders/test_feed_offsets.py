@@ -1,7 +1,5 @@
 """Tests of the order feed's offsets and of its subscribers' progress."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Shipping, cancellation and payment of orders, and the races between them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.base.limits import ORDER_CHANGES_MAX

@@ -1,7 +1,5 @@
 """Guests can reach their orders by a private link, or move them to a new account."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.shop import ShopConfig, Terms

@@ -1,7 +1,5 @@
 """A long page of orders is read from the shards in shares."""
 
-from __future__ import annotations
-
 from random import Random
 
 import msgspec

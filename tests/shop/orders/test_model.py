@@ -1,7 +1,5 @@
 """Checks the order lifecycle against a simple model, with random commands."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Tests of ``cancel_order`` with ``to_cart``, in a whole shop in memory."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import msgspec

@@ -1,7 +1,5 @@
 """Tests of ``set_next_order_number``, through a balancer."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

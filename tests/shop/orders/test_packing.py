@@ -1,7 +1,5 @@
 """The orders that a packer reads and changes, and the parts of them that she sees."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Nobody sees more of orders, items and accounts than their rights allow."""
 
-from __future__ import annotations
-
 import json
 
 import msgspec

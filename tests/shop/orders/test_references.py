@@ -1,7 +1,5 @@
 """Staff find orders by the numbers on invoices and bank statements."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

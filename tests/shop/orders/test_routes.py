@@ -1,7 +1,5 @@
 """Order calls through a balancer, by customers, staff and API clients."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.base.errors import ApiError

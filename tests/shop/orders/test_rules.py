@@ -1,7 +1,5 @@
 """Tests for the state machine rules that create, find and list orders."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """Tests for the staff's order search."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.base.contact import Contact

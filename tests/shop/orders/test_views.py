@@ -1,7 +1,5 @@
 """Each audience sees only its part of an order."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.base.contact import Contact

@@ -1,7 +1,5 @@
 """A shop for tests of the overview, in a time zone other than UTC."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from itertools import count
 from typing import Any

@@ -1,7 +1,5 @@
 """A shop that counts visits, and the check that its table of sources adds up."""
 
-from __future__ import annotations
-
 from collections import Counter
 from datetime import datetime, timedelta
 from random import Random

@@ -1,7 +1,5 @@
 """The owner's overview: its figures, its days, and the cost of its queries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Any

@@ -1,7 +1,5 @@
 """The overview's table of sources: its rows, its sums, and its faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Takings by payment method, and the best sellers."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

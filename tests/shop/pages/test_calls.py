@@ -1,7 +1,5 @@
 """Tests of the shop's own pages through a balancer."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests of the HTML that a page's Markdown becomes."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """A shop in memory that talks to the fake Stripe through Stripe's real library."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from types import SimpleNamespace

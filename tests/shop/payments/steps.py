@@ -1,7 +1,5 @@
 """Steps and queries that tests of card payments share."""
 
-from __future__ import annotations
-
 SEND = "POST /v1/refunds"
 
 

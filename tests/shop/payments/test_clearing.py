@@ -1,7 +1,5 @@
 """A payment that takes days keeps its order's stock, and is never made twice."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Disputed money is never also refunded or listed as due (P7)."""
 
-from __future__ import annotations
-
 from unittest import mock
 
 import pytest

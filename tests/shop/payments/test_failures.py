@@ -1,7 +1,5 @@
 """Card payments are a problem only if they keep failing for different customers."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """The fake Stripe takes the requests that the manual has its readers make by hand."""
 
-from __future__ import annotations
-
 from tests.fake_stripe.responses import find_faults
 from tests.fake_stripe.server import LIVE_KEY
 

@@ -1,7 +1,5 @@
 """A full refund is sent during a bank's inquiry, because it ends the inquiry."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.payments.steps import SEND, bank, to_pack

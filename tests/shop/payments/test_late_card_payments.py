@@ -1,7 +1,5 @@
 """Stripe's payments are never taken for a payment that staff have recorded."""
 
-from __future__ import annotations
-
 from twisted.internet.defer import Deferred
 
 from cartnet.shop.payments.records import Payment

@@ -1,7 +1,5 @@
 """Amounts, webhook signatures and errors, as Stripe's documentation describes them."""
 
-from __future__ import annotations
-
 import json
 from typing import get_args
 

@@ -1,7 +1,5 @@
 """An order goes back to the cart only once its session can take no money."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

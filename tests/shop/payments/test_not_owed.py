@@ -1,7 +1,5 @@
 """Staff can close a refund that a lost dispute has left due, without paying it."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """A customer who has not finished paying by card is not yet told of a delay."""
 
-from __future__ import annotations
-
 from tests.shop.preorders.workshop import DATE, LATER
 
 

@@ -1,7 +1,5 @@
 """A pre-order that is paid by card."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.preorders.workshop import DATE, refusal

@@ -1,7 +1,5 @@
 """A refund that Stripe may still pay, or that a chargeback has paid, is never due."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

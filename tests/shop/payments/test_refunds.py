@@ -1,7 +1,5 @@
 """Stripe pays each refund once, and the order shows what Stripe has paid."""
 
-from __future__ import annotations
-
 import random
 
 import msgspec

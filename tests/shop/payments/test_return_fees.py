@@ -1,7 +1,5 @@
 """A return fee leaves the books once the customer has that money back after all."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.payments.steps import bank

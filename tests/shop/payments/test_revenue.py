@@ -1,7 +1,5 @@
 """The overview's figures leave out test payments."""
 
-from __future__ import annotations
-
 from tests.fake_stripe.server import TEST_KEY
 
 

@@ -1,7 +1,5 @@
 """Tests of an order's payment sessions in the shard's state machine."""
 
-from __future__ import annotations
-
 from cartnet.shop.orders.commands import CancelOrder
 from cartnet.shop.payments import sessions
 from cartnet.shop.payments.commands import ClosePaymentSession, OpenPaymentSession

@@ -1,7 +1,5 @@
 """An order is charged at most once, and no card payment goes unnoticed."""
 
-from __future__ import annotations
-
 import copy
 import re
 

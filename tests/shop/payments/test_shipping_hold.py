@@ -1,7 +1,5 @@
 """An order cannot be shipped while Stripe's dashboard is refunding all of it."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

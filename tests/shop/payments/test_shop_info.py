@@ -1,7 +1,5 @@
 """Tests of what ``get_shop`` says about card payments."""
 
-from __future__ import annotations
-
 from tests.shop.market import Market
 
 

@@ -1,7 +1,5 @@
 """Staff see when Stripe rejects the shop's key, or the shop rejects a webhook."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

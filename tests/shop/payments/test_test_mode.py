@@ -1,7 +1,5 @@
 """Test payments are marked, and nobody is told to refund them in real money."""
 
-from __future__ import annotations
-
 import csv
 from zoneinfo import ZoneInfo
 

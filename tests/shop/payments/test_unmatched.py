@@ -1,7 +1,5 @@
 """A confirmation that cannot pay for its order fails as released, but is recorded."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """The owner's mail about a payment that cannot be applied to its order."""
 
-from __future__ import annotations
-
 from cartnet.shop.notifications.notice_job import NoticeJob
 from cartnet.shop.notifications.owner import Owner
 from tests.shop.books.bookshop import Bookshop

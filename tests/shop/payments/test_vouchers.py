@@ -1,7 +1,5 @@
 """A customer whose payment waits for them, as with a voucher, is asked to act."""
 
-from __future__ import annotations
-
 import pytest
 import stripe as library
 

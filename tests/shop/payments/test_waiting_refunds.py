@@ -1,7 +1,5 @@
 """A refund that waits at Stripe for funds or for an action is listed as stuck."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Makes pictures for tests, and inspects them."""
 
-from __future__ import annotations
-
 from collections.abc import Coroutine
 from io import BytesIO
 from random import Random

@@ -1,7 +1,5 @@
 """Picture replicas with real folders, whose calls go through the real encoding."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """Uploads are turned upright and lose their metadata; thumbnails are scaled down."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import zlib

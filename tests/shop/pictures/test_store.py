@@ -1,7 +1,5 @@
 """Replication, repair, the cache, and the pictures of earlier releases."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from collections.abc import Iterator

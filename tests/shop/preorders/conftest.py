@@ -1,7 +1,5 @@
 """The shop for these tests."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.preorders.workshop import Workshop

@@ -1,7 +1,5 @@
 """The units that should be on the shelf, and the orders that too few units fill."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.preorders.workshop import DATE, refusal

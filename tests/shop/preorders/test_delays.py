@@ -1,7 +1,5 @@
 """Each waiting customer gets one mail for each new date."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.notifications.mails.customer_mail import customer_mail

@@ -1,7 +1,5 @@
 """A pre-order waits until the owner releases it, and is never left unseen."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.customers.deletion import OPEN_ORDER_SECONDS_MAX, open_orders

@@ -1,7 +1,5 @@
 """The list of waiting orders takes linear work, says when it is cut, and is audited."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.task import deferLater
 

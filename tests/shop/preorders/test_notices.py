@@ -1,7 +1,5 @@
 """The mail about a delay gives the order's day, and in the US what silence means."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

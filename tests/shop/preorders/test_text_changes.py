@@ -1,7 +1,5 @@
 """Staff correct a personal text, and choose the text of an exchange or a copy."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.preorders.workshop import refusal, texts

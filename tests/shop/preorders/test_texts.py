@@ -1,7 +1,5 @@
 """A personal text reaches its order unchanged, and is stored nowhere else."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from random import Random

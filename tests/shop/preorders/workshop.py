@@ -1,7 +1,5 @@
 """A shop in memory that sells pre-orders and engravings."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import msgspec

@@ -1,7 +1,5 @@
 """A German shop's rates, and addresses inside and outside the EU's VAT area."""
 
-from __future__ import annotations
-
 from tests.shop.books.bookshop import ADDRESS, GERMANY
 
 HOME = GERMANY["tax_rates"][:2]

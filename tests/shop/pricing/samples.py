@@ -1,7 +1,5 @@
 """Sample items, settings and an address for quotes."""
 
-from __future__ import annotations
-
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.settings.entries import ShippingMethod, TaxRate
 from cartnet.shop.settings.model import Settings

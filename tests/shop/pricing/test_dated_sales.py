@@ -1,7 +1,5 @@
 """Quotes and checkouts follow a sale's dates without waiting for a log entry."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.pricing.order_prices import quote_cart

@@ -1,7 +1,5 @@
 """Tests of quotes and checkouts with addresses, through a balancer."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """A German shop's sales to places in the EU for which it has no tax rates."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 
 import msgspec

@@ -1,7 +1,5 @@
 """Quotes and checkouts in a shop that has a tax table."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import msgspec

@@ -1,7 +1,5 @@
 """Tests of checkouts under saved settings, in the two state machines."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """Tests of the choice of shipping and tax rates, and of the released flat terms."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """Shipping methods that serve only some regions."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

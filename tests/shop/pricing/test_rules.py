@@ -1,7 +1,5 @@
 """Tests of the recorded currency, and of the currency in which an order is shown."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Shipping methods that depend on the goods' classes, and delivery times."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The inventory's decisions and quotes for orders that staff enter."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The rules that format version 8 changed, before and after a group's upgrade."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """The product index, as it follows a catalogue."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

@@ -1,7 +1,5 @@
 """The product index's job and calls, in a shop with a clock."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.api.sender import send_raw

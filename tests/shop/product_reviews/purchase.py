@@ -1,7 +1,5 @@
 """An order whose items are refunded, shipped and reviewed, on either engine."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """A shop in memory whose buyers review hats."""
 
-from __future__ import annotations
-
 from cartnet.shop.product_reviews.erasure_job import PASS_SECONDS, ReviewErasureJob
 from tests.shop.books.bookshop import Bookshop
 

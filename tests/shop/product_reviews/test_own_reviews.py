@@ -1,7 +1,5 @@
 """A customer gets all her reviews, however long they are."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

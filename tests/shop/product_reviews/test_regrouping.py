@@ -1,7 +1,5 @@
 """The reviews of removed variants, when their group is renamed or emptied."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.catalogue import import_jobs

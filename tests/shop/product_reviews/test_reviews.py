@@ -1,7 +1,5 @@
 """Writing, deciding on, and erasing reviews, through a balancer."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 

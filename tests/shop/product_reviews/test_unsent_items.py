@@ -1,7 +1,5 @@
 """An item that was wholly refunded before shipping cannot be reviewed."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.product_reviews.purchase import (

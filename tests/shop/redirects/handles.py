@@ -1,7 +1,5 @@
 """Random commands that change items' handles, and a check of their lookup."""
 
-from __future__ import annotations
-
 from random import Random
 
 from cartnet.shop.catalogue import view

@@ -1,7 +1,5 @@
 """Tests of the lookup of redirects: its results, and the work that it takes."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

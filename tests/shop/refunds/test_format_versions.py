@@ -1,7 +1,5 @@
 """A shard at format version 7 treats Stripe's reports exactly as release 0.6.0 does."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """A program reports a late transfer for an order whose successor is already paid."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

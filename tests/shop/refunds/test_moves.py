@@ -1,7 +1,5 @@
 """A late transfer moves from a cancelled order to its copy."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """Tests of refunds in the two state machines."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """A shop in memory whose shard has been recovered."""
 
-from __future__ import annotations
-
 from cartnet.base import versions
 from cartnet.shop.machines.owner_notices import OwnerNoticeRow
 from cartnet.shop.restores.job import RestoreReviewJob

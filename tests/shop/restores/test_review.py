@@ -1,7 +1,5 @@
 """Unpaid orders outlive a restore until staff have reviewed them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

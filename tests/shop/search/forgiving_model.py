@@ -1,7 +1,5 @@
 """A simple model of forgiving search: a damaged word leads back to the one meant."""
 
-from __future__ import annotations
-
 import re
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """The search handlers on a store and an index of either engine, on the real reactor."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import partial
 from random import Random

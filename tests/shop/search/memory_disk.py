@@ -1,7 +1,5 @@
 """A disk for search indexes, whose files are in memory and whose jobs run at once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

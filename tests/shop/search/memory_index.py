@@ -1,7 +1,5 @@
 """An index in memory that is filled directly, without a shop."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A brute-force model of search, with random items and searches."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from math import inf

@@ -1,7 +1,5 @@
 """Merged spellings of options, and options that a search asks for by name."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """Bulk builds in real files, one job at a time, with changes and faults in between."""
 
-from __future__ import annotations
-
 import shutil
 import sqlite3
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The words that a forgiving search looks for instead, and what it then finds."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterable

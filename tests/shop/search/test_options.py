@@ -1,7 +1,5 @@
 """Filters by option through a balancer. The model tests cover random catalogues."""
 
-from __future__ import annotations
-
 from itertools import product
 from unittest.mock import Mock
 

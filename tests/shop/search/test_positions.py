@@ -1,7 +1,5 @@
 """The owner's order of products, offers and renamed categories, through a balancer."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Search and listing through a balancer, on a simulated clock."""
 
-from __future__ import annotations
-
 from base64 import urlsafe_b64encode
 from typing import Any
 

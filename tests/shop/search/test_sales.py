@@ -1,7 +1,5 @@
 """The index follows sales without reading the items' texts again."""
 
-from __future__ import annotations
-
 from cartnet.shop.catalogue import view
 from cartnet.shop.search import indexer
 from tests.shop.market import Market

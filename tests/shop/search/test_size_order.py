@@ -1,7 +1,5 @@
 """The order of sizes in filters and on an item's page."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.search.size_order import SizeOrder, is_size

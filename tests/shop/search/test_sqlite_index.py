@@ -1,7 +1,5 @@
 """The index in a real file: its answers, and how it survives the loss of that file."""
 
-from __future__ import annotations
-
 import sqlite3
 import threading
 from base64 import urlsafe_b64encode

@@ -1,7 +1,5 @@
 """Folding, sort keys and category paths."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.categories import category_path

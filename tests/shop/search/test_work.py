@@ -3,8 +3,6 @@
 SQLite counts the instructions that it runs, so these tests need no clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Fixtures for the tests of the settings."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.market import Market

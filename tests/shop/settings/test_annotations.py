@@ -1,7 +1,5 @@
 """The annotations on a setting decide its argument, its visibility and its upgrade."""
 
-from __future__ import annotations
-
 import json
 
 import msgspec

@@ -1,7 +1,5 @@
 """Tests of a process's copy of the settings, and of the feed that it follows."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from msgspec.structs import replace

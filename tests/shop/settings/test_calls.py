@@ -1,7 +1,5 @@
 """Tests of reading and changing the settings through a balancer."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Tests of hosts whose ``[shop]`` sections differ before the first save."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

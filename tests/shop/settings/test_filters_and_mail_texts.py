@@ -1,7 +1,5 @@
 """The settings for filters and swatches, and the owner's texts in customers' mails."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """A customer is not misled by the file's settings while the saved ones are loading."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """The settings that a new shop is offered for its country."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """Saving shipping classes, their rules, delivery times and manufacturers."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """The shop only uses time zones that browsers know too."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

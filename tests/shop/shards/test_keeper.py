@@ -1,7 +1,5 @@
 """The task that opens new shards."""
 
-from __future__ import annotations
-
 from unittest.mock import AsyncMock, MagicMock
 
 from twisted.internet.task import Clock

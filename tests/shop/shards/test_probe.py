@@ -1,7 +1,5 @@
 """A call that any shard can serve, while shards are slow or silent."""
 
-from __future__ import annotations
-
 import math
 from functools import partial
 from types import SimpleNamespace

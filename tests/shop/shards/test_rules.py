@@ -1,7 +1,5 @@
 """The commands of the shard map, and the assignment of accounts to open shards."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.replication.objects.commands import CommandRejected

@@ -1,7 +1,5 @@
 """The arguments and commands of orders that staff enter in a ``Bookshop``."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests of due dates that run on both engines."""
 
-from __future__ import annotations
-
 from tests.shop.staff_orders.entries import (
     PHONE_ORDER,
     cancel,

@@ -1,7 +1,5 @@
 """The tests of orders that follow each other, which run on both engines."""
 
-from __future__ import annotations
-
 from contextlib import contextmanager
 from unittest import mock
 

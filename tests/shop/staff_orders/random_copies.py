@@ -1,7 +1,5 @@
 """Copies random orders after their terms have changed. It runs on either engine."""
 
-from __future__ import annotations
-
 from random import Random
 
 from tests.shop.books.bookshop import ADDRESS

@@ -1,7 +1,5 @@
 """An addition is an order of its own that is shipped with its original."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.limits import ADDITIONS_MAX

@@ -1,7 +1,5 @@
 """The rights and arguments of ``create_order`` and ``quote_order``."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.limits import CART_LINES_MAX

@@ -1,7 +1,5 @@
 """The buyer of an order that staff entered pays it by card, from its private link."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """Plain copies, and the discounts that let them repeat an order's amounts."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

@@ -1,7 +1,5 @@
 """An exchange is marked for as long as its two orders disagree."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """Refunds and cancellations restock only the units that no exchange has taken back."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

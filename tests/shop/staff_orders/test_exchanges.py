@@ -1,7 +1,5 @@
 """An even exchange is a free order, and each unit is exchanged at most once."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.refusals import code_of, reason_of

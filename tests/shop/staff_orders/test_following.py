@@ -1,7 +1,5 @@
 """An order and its additions follow each other's corrections and successors."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Orders that are shipped first, and paid on invoice."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

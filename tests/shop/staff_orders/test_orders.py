@@ -1,7 +1,5 @@
 """The orders that ``create_order`` makes, and what happens to them later."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.shop import ShopConfig, Terms

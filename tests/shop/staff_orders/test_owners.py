@@ -1,7 +1,5 @@
 """The orders that staff enter belong to the account that they pick, or to a guest."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

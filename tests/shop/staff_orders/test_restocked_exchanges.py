@@ -1,7 +1,5 @@
 """Only an exchange restocks its returned units, and it does so once."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.refusals import code_of, refusal

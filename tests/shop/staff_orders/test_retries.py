@@ -1,7 +1,5 @@
 """A repeated ``create_order`` returns the first outcome, and orders nothing."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.limits import KEY_SECONDS_MAX

@@ -1,7 +1,5 @@
 """Shipping classes and surcharges in staff's orders, refunds and the books."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """A cancelled order has one successor at a time, and its payment is used once."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.refunds import moves

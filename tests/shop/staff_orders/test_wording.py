@@ -1,7 +1,5 @@
 """Counter sales, successors and exchanges in mails, documents, exports and apps."""
 
-from __future__ import annotations
-
 import csv
 import io
 

@@ -4,8 +4,6 @@ A method that can fail returns every reason for which the shop may refuse the ca
 changes nothing unless that set is empty.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """The replicas' state machines agree with the model, to the unit and the cent."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -1,7 +1,5 @@
 """Takes random steps through a shop's API, and compares the shop with the model."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

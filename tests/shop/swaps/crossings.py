@@ -1,7 +1,5 @@
 """Tests, for both engines, of swaps together with the shop's other features."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.consent.asking_shop import AskingShop

@@ -1,7 +1,5 @@
 """A shop in memory that sells shirts in several sizes, and the steps of its tests."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import msgspec

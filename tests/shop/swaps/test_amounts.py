@@ -1,7 +1,5 @@
 """Splitting and merging lines moves no cent, and the books stay right."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

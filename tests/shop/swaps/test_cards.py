@@ -1,7 +1,5 @@
 """Stripe hears nothing of a swap, and its reports wait for a pending one."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.fake_stripe.account import Account

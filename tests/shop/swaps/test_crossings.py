@@ -1,7 +1,5 @@
 """Swaps work together with shipping rules, reviews, sources, expiry and erasure."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.swaps.crossings import Crossings, FurnitureShop

@@ -1,7 +1,5 @@
 """The limits of a swapped order's lines, and orders that have no breakdown."""
 
-from __future__ import annotations
-
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
 from cartnet.shop.carts.texts import TOO_MUCH_TEXT, LineText, encode_texts
 from cartnet.shop.orders.tables import OrderLineRow, OrderRow

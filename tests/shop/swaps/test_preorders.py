@@ -1,7 +1,5 @@
 """A swap can make an order wait for goods, or end its wait."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.refusals import code_of

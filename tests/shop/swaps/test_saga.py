@@ -1,7 +1,5 @@
 """A swap happens once, whatever fails, and other changes to its order wait for it."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

@@ -1,7 +1,5 @@
 """A swap changes an order's goods, and nothing about its money."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.limits import ORDER_CHANGES_MAX, ORDER_SWAPS_MAX

@@ -1,7 +1,5 @@
 """Personal texts follow their units, and stay out of everything that is not erased."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.shop.refusals import reason_of

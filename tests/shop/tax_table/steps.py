@@ -1,7 +1,5 @@
 """Stages a tax table, switches to it, and reads its batches."""
 
-from __future__ import annotations
-
 from cartnet.shop.tax_table.commands import StagedRate, StageTaxRates, SwitchTaxTable
 from cartnet.shop.tax_table.tables import TaxBatchRow, TaxPlaceRow
 

@@ -1,7 +1,5 @@
 """Staging, switching and deleting batches of tax rates, and looking rates up."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

@@ -1,7 +1,5 @@
 """The tax table in a whole shop: its calls, its job, and places in the books."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

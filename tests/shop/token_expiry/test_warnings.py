@@ -1,7 +1,5 @@
 """The owner is warned once before an API token that is in use expires."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.notifications.notice_job import NoticeJob

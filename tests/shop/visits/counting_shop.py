@@ -1,7 +1,5 @@
 """A shop in memory, and tallies whose connection to its inventory can fail."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from datetime import date, timedelta
 from typing import Any

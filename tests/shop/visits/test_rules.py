@@ -1,7 +1,5 @@
 """The inventory adds each batch of visits once, within limits, and forgets old rows."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
 
 import pytest

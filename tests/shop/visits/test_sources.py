@@ -1,7 +1,5 @@
 """A referrer and a query string name one source, whatever text they contain."""
 
-from __future__ import annotations
-
 from urllib.parse import urlencode
 
 import msgspec

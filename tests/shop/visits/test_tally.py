@@ -1,7 +1,5 @@
 """A web server's tally limits invented sources, and has each visit stored once."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from twisted.internet.defer import Deferred

@@ -1,7 +1,5 @@
 """The events that a webhook in WooCommerce's format receives."""
 
-from __future__ import annotations
-
 from base64 import b32decode
 from dataclasses import replace
 

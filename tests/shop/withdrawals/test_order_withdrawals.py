@@ -1,7 +1,5 @@
 """A customer reads the verified withdrawals of her own order."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

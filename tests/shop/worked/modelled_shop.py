@@ -1,7 +1,5 @@
 """A shop whose random orders are compared with the independent price model."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from fractions import Fraction
 from random import Random

@@ -1,7 +1,5 @@
 """Hypothesis strategies for carts and refunds, and an order placed from such a cart."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from fractions import Fraction
 from math import floor

@@ -1,7 +1,5 @@
 """Random shops with sales, rules for codes and tax tables, against the price model."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -4,8 +4,6 @@ The comments show the arithmetic, in minor units. If an example fails, check it 
 the manual; never copy the new result into it.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Properties of prices and refunds, checked against exact fractions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from fractions import Fraction

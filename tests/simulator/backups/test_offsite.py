@@ -1,7 +1,5 @@
 """The off-site backup under faults (U1 to U5)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from random import Random

@@ -1,7 +1,5 @@
 """Rare moments at which an off-site backup could stall, or a restore could refuse."""
 
-from __future__ import annotations
-
 from cartnet.base.timeouts import pause
 from cartnet.ops.backups.offsite import chain, layout, log_reader
 from cartnet.verification.simulator.offsite.options import OffsiteOptions

@@ -1,7 +1,5 @@
 """A restored shop waits for its owner and settles its swaps, amid crashing leaders."""
 
-from __future__ import annotations
-
 from tests.simulator.restored_shop import LOSSES, RestoredShop
 from tests.simulator.restored_swaps import RestoredSwaps
 

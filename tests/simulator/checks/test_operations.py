@@ -1,7 +1,5 @@
 """The check of customers' calls against the logs."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.verification.simulator.checks import operations

@@ -1,7 +1,5 @@
 """Replaying a group's whole log."""
 
-from __future__ import annotations
-
 import sqlite3
 
 from twisted.trial.unittest import SynchronousTestCase

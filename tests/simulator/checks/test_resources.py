@@ -1,7 +1,5 @@
 """The check for leaked resources in an idle cluster."""
 
-from __future__ import annotations
-
 from twisted.internet.protocol import Factory, Protocol
 from twisted.trial.unittest import SynchronousTestCase
 

@@ -1,7 +1,5 @@
 """The checkers of Raft state and files detect deliberate violations."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The checks that compare tables with the reference models."""
 
-from __future__ import annotations
-
 import abc
 from collections.abc import Iterable
 from typing import Any, override

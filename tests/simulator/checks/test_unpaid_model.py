@@ -1,7 +1,5 @@
 """The reference model and the state machine agree on the limit on unpaid units."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

@@ -1,7 +1,5 @@
 """``python -m tests.simulator.mutants``: search for mutants, or measure the plans."""
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Mutants of invoices, credit notes and their ledger."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Situations of the books' job that random faults seldom produce."""
 
-from __future__ import annotations
-
 from tests.simulator.profiles import ScriptedRun
 
 

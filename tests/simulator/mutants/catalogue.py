@@ -1,7 +1,5 @@
 """Mutants of import jobs, untracked stock and the catalogue's size."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace as changed

@@ -1,7 +1,5 @@
 """Mutants of Raft. Section numbers refer to the Raft thesis."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Mutants of copies, successors, exchanges and the discounts that staff give."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace as changed

@@ -1,7 +1,5 @@
 """Situations of shipping holds that random faults seldom produce."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from tests.simulator.mutants.copy_scripts import attempt

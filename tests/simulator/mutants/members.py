@@ -1,7 +1,5 @@
 """Mutants of membership changes. Section numbers refer to the Raft thesis."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.replication.raft.candidate import _Campaign

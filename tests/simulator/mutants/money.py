@@ -1,7 +1,5 @@
 """Mutants of prices, discount codes, refunds and card payments."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from itertools import count
 from typing import Any

@@ -1,7 +1,5 @@
 """Defines mutants, and applies one for the duration of a context."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Mutants of dated sales, prior prices, the tax table, codes' rules and categories."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace as changed

@@ -1,7 +1,5 @@
 """Mutants of the off-site backup."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace as replace_fields
 
 from cartnet.ops.backups.offsite import chain, log_reader, replay, uploader

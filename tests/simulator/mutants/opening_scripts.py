@@ -1,7 +1,5 @@
 """Crashes around the log entry that raises a new group to a served format."""
 
-from __future__ import annotations
-
 import sys
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Mutants of payments, restocking and the order feed."""
 
-from __future__ import annotations
-
 from itertools import count
 from typing import Any
 

@@ -5,8 +5,6 @@ script if random faults cannot do that. ``python -m tests.simulator.mutants --me
 shows the share. No plan names a seed.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Mutants of pre-orders and personal texts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace as changed

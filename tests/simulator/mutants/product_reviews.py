@@ -1,7 +1,5 @@
 """Mutants of product reviews, and of the requests for them."""
 
-from __future__ import annotations
-
 from cartnet.shop.product_reviews import calls, rules
 from cartnet.shop.product_reviews.requests import shipments
 from cartnet.shop.unsubscribes import handlers

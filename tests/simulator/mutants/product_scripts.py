@@ -1,7 +1,5 @@
 """Situations of drops, choices and regrouping that random faults seldom produce."""
 
-from __future__ import annotations
-
 from cartnet.verification.simulator.world import EPOCH
 from tests.simulator.mutants.staff_scripts import ask
 from tests.simulator.profiles import ScriptedRun

@@ -1,7 +1,5 @@
 """Mutants of drops, choices, and the sales that follow a product."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace as changed

@@ -1,7 +1,5 @@
 """Mutants of the review that follows a restore."""
 
-from __future__ import annotations
-
 from cartnet.shop.restores import rules
 from tests.simulator.mutants.mutant import Replace, mutant
 

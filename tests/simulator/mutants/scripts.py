@@ -4,8 +4,6 @@ A script waits for each step of its situation, and raises ``NotReached`` if one 
 not occur. It does not wait for the product's reaction: the checkers judge that.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Sequence
 from dataclasses import replace

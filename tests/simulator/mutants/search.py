@@ -1,7 +1,5 @@
 """Runs a mutant's profile with one seed after another, until a check catches it."""
 
-from __future__ import annotations
-
 import gc
 from collections import Counter
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Mutants of request handlers, coordinators, clients and feeds."""
 
-from __future__ import annotations
-
 from dataclasses import replace as changed
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Scripts in which the shard s2 is down, or is declared lost and then returns."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

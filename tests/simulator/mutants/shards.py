@@ -1,7 +1,5 @@
 """Mutants of the shard map, and of dead and lost shards."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.internet.defer import succeed

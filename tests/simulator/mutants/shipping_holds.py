@@ -1,7 +1,5 @@
 """Mutants of the holds that keep orders from being shipped."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from msgspec.structs import replace as changed

@@ -1,7 +1,5 @@
 """Mutants of the state machines, both deterministic and nondeterministic."""
 
-from __future__ import annotations
-
 from itertools import count
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Mutants of staff orders, once-only codes and the orders' index."""
 
-from __future__ import annotations
-
 from itertools import count
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Situations of staff orders that random faults seldom produce."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.base import versions

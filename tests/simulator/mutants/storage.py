@@ -1,7 +1,5 @@
 """Mutants of the storage layer."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from dataclasses import replace as changed

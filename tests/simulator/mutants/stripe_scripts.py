@@ -1,7 +1,5 @@
 """Many payments through Stripe, of which the random workload makes only a few."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from cartnet.verification.workload.operator import NAME

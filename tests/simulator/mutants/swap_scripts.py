@@ -3,8 +3,6 @@
 The scripts leave the verdict to the simulator's checks, so that mutants can use them.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.internet.defer import Deferred

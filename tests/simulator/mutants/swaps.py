@@ -1,7 +1,5 @@
 """Mutants of swaps, and of the units that exchanges restock."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

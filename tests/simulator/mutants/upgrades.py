@@ -1,7 +1,5 @@
 """Mutants of rolling upgrades. Most runs start with the previous release."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Mutants of the counting of visits."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace as with_fields
 
 from cartnet.shop.visits import rules

@@ -1,7 +1,5 @@
 """Mutants of the acknowledgement of withdrawals."""
 
-from __future__ import annotations
-
 from cartnet.shop.withdrawals import job, rules
 from cartnet.shop.withdrawals.results import Outcome
 from tests.simulator.mutants.mutant import Replace, mutant

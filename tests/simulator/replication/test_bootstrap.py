@@ -1,7 +1,5 @@
 """Groups of real replicas that lose files and connections during bootstrap."""
 
-from __future__ import annotations
-
 import sqlite3
 from random import Random
 from typing import Final

@@ -1,7 +1,5 @@
 """A whole cluster of real replicas in a simulated world."""
 
-from __future__ import annotations
-
 from sqlite3 import OperationalError
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests of groups whose replicas have different tables (S4)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,9 +1,8 @@
 """A replica crashes at each named failpoint and restarts, and no check fails."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
@@ -21,9 +20,6 @@ from cartnet.verification.simulator.faults.victims import Victims
 from cartnet.verification.simulator.options import draw
 from cartnet.verification.simulator.run import Simulation
 from cartnet.verification.workload.findings import Tally
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
 
 REACHED_SECONDS_MAX: Final = 120.0
 """The time allowed to reach a failpoint, while its trigger is repeated.

@@ -1,7 +1,5 @@
 """Replicas that are paused or isolated and then return, in simulated time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

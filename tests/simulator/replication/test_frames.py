@@ -1,7 +1,5 @@
 """Lines between processes that arrive corrupt, truncated or too long."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.simulator.assertions import assert_reached

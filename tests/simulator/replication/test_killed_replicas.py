@@ -4,8 +4,6 @@ Python closes a collected coroutine, which runs its ``finally`` blocks. One that
 Deferreds would make a simulation's outcome depend on the garbage collector.
 """
 
-from __future__ import annotations
-
 import gc
 import weakref
 

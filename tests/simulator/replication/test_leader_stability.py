@@ -1,7 +1,5 @@
 """Leadership changes rarely, and only for a reason (R11, L2)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import combinations, islice, pairwise, permutations
 from typing import Final

@@ -1,7 +1,5 @@
 """A group that loses all its databases does not begin again by itself."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.group import group_id

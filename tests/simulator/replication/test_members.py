@@ -1,7 +1,5 @@
 """Membership changes and recovery from one file, with real replicas (R9)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

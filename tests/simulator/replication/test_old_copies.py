@@ -1,7 +1,5 @@
 """Real replicas that are started on old copies of their files (S1)."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.verification.simulator.cluster import SimulatedCluster

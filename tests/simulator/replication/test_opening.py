@@ -1,7 +1,5 @@
 """A group serves nothing before an entry has raised its format, whatever crashes."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

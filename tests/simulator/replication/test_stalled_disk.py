@@ -1,7 +1,5 @@
 """Replicas whose disks stall, in simulated time (L3)."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

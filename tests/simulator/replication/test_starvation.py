@@ -1,7 +1,5 @@
 """Starved processes replace a silent leader (L1), and keep a healthy one (L3)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

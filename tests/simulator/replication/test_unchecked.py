@@ -1,7 +1,5 @@
 """Replicas with large files take part before their tables are checked (S4, L2)."""
 
-from __future__ import annotations
-
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 

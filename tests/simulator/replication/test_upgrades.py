@@ -1,7 +1,5 @@
 """Clusters whose processes are replaced one by one by those of the next release."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase

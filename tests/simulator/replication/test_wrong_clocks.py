@@ -1,7 +1,5 @@
 """Machines that boot with a wrong clock. The shop follows the majority's time."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions

@@ -1,7 +1,5 @@
 """Invoices, credit notes and their ledger under faults (B1 to B4)."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.verification.workload import merchant

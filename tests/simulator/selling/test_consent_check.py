@@ -1,7 +1,5 @@
 """Tests for the simulator's check that an order keeps its marketing consent (O13)."""
 
-from __future__ import annotations
-
 from typing import Any
 from unittest.mock import Mock
 

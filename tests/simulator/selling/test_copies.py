@@ -1,7 +1,5 @@
 """Copies, successors and exchanges under faults (guarantees P9 and P10)."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

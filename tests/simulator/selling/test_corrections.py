@@ -1,7 +1,5 @@
 """Corrections, staff notes and further parcels under faults."""
 
-from __future__ import annotations
-
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP
 

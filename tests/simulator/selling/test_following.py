@@ -1,7 +1,5 @@
 """An order and its additions agree, whichever step their shard's leader dies after."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

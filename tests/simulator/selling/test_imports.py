@@ -1,7 +1,5 @@
 """Simulations in which import jobs run and the catalogue crosses its limits."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits

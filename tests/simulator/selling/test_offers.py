@@ -1,7 +1,5 @@
 """Sales, rules for codes and tax tables keep invariants C1 to C8 under faults."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Orders pass to accounts, on their own shard and on another, while leaders crash."""
 
-from __future__ import annotations
-
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP
 

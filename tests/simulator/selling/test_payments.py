@@ -1,7 +1,5 @@
 """Settings, codes, refunds and card payments under faults (O3, P1 to P7)."""
 
-from __future__ import annotations
-
 from tests.released import LATEST, source
 from tests.simulator.assertions import SEEDS_MAX, assert_reached
 from tests.simulator.mutants.plans import PROFILES

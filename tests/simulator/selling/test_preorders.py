@@ -1,7 +1,5 @@
 """Pre-orders with personal texts under faults (guarantee P11)."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

@@ -1,7 +1,5 @@
 """Reviews and their requests survive faults, upgrades and restores."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.python.monkey import MonkeyPatcher
 

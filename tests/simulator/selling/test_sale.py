@@ -1,7 +1,5 @@
 """Many customers compete for little stock while leaders crash (W4)."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.shop import Terms

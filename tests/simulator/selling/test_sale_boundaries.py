@@ -1,7 +1,5 @@
 """A dated sale starts and ends on time despite crashes and restores."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.sales.job import SalesJob

@@ -1,7 +1,5 @@
 """Orders are shipped amid withdrawals, refunds and exchanges (O7, O8)."""
 
-from __future__ import annotations
-
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP
 

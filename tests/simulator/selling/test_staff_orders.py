@@ -1,7 +1,5 @@
 """Orders that staff enter, once-only codes and the lookup of orders, under faults."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred
 

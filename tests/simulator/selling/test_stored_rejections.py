@@ -1,7 +1,5 @@
 """Rejections under an idempotency key, in groups that mix two releases."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Swaps, additions and resent confirmations under faults (guarantee P13)."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

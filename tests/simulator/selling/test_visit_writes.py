@@ -1,7 +1,5 @@
 """Arrivals cost the log one entry a minute, and none while statistics are off."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.replication.storage.journal import NULL_COMMAND

@@ -1,7 +1,5 @@
 """Visits are counted once amid faults, upgrades and restores."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.documents.days import date_at

@@ -1,7 +1,5 @@
 """Withdrawals are acknowledged under faults (W1)."""
 
-from __future__ import annotations
-
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP
 

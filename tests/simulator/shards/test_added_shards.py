@@ -1,7 +1,5 @@
 """Shards are added, closed and reopened under faults (S11, L6)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The shop while one of its two shards is down, and not declared lost."""
 
-from __future__ import annotations
-
 from tests.simulator.growing_shop import BALANCERS, GrowingShop, ShopTestCase
 
 PASSWORD = "a good password"

@@ -1,7 +1,5 @@
 """The usernames of a lost shard, and what becomes of their accounts if it returns."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Adding and losing a shard, with real replicas whose configurations differ."""
 
-from __future__ import annotations
-
 import msgspec
 from twisted.internet.defer import Deferred
 from twisted.logger import Logger

@@ -1,7 +1,5 @@
 """Simulated time."""
 
-from __future__ import annotations
-
 from twisted.internet.task import LoopingCall
 from twisted.trial.unittest import SynchronousTestCase
 

@@ -1,7 +1,5 @@
 """Simulated disks."""
 
-from __future__ import annotations
-
 import sqlite3
 from pathlib import Path
 from typing import Any

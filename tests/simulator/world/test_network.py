@@ -1,7 +1,5 @@
 """The simulated network, through the protocols that use it."""
 
-from __future__ import annotations
-
 from typing import Any, override
 
 import pytest

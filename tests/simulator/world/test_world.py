@@ -1,7 +1,5 @@
 """The simulated world is deterministic, and independent of the real one."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.verification.simulator.world import EPOCH, World

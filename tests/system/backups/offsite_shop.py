@@ -1,7 +1,5 @@
 """Sells in a shop with an off-site backup, waits for uploads, and restores them."""
 
-from __future__ import annotations
-
 import math
 import re
 import subprocess

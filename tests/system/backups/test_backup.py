@@ -1,7 +1,5 @@
 """Backing up a running shop and restoring it into a new cluster."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """``restore --until`` lists the changes that it drops, whichever copy made them."""
 
-from __future__ import annotations
-
 import math
 import time
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """A restore from a bucket leaves no decrypted data behind, however it ends."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """The manual leads from a checkout to an order, and from a lost server back to it."""
 
-from __future__ import annotations
-
 import shutil
 import time
 

@@ -1,7 +1,5 @@
 """Off-site backups of real servers, in MinIO and in a folder."""
 
-from __future__ import annotations
-
 import math
 import os
 import re

@@ -1,7 +1,5 @@
 """Shops that stop, move and return, and the record that their bucket keeps of it."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """A rehearsal runs beside the real shop, and touches neither it nor the outside."""
 
-from __future__ import annotations
-
 import shutil
 import signal
 import socket

@@ -1,7 +1,5 @@
 """A restore into PostgreSQL begins a review and mails the owner. A copy does not."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.postgres.server import Server

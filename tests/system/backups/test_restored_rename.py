@@ -1,7 +1,5 @@
 """A backup that was taken while a category was being renamed."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.configuration import Configuration

@@ -1,7 +1,5 @@
 """Swapped orders are the same after a backup and a restore."""
 
-from __future__ import annotations
-
 from tests.shop.books.bookshop import ADDRESS, GERMANY
 from tests.shop.swaps.crossings import DAYS, PARCEL
 from tests.shop.swaps.shop import units

@@ -1,7 +1,5 @@
 """A copy of the data folder that is put back never makes a shop use a number twice."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Fixtures for the tests with other people's clients."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 

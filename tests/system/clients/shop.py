@@ -1,7 +1,5 @@
 """A small shop behind TLS, and the means to run clients against it."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The actions and triggers of Activepieces' WooCommerce piece."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Airbyte's WooCommerce source reads all its streams, and resumes at a bookmark."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections import defaultdict

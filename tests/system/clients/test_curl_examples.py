@@ -1,7 +1,5 @@
 """The reference's curl commands, run by a shell against a real sample shop."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

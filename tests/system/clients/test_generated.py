@@ -1,7 +1,5 @@
 """Clients that are generated from the OpenAPI document can buy and ship a product."""
 
-from __future__ import annotations
-
 import io
 import json
 import re

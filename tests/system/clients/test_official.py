@@ -1,7 +1,5 @@
 """WooCommerce's own clients for Python and JavaScript."""
 
-from __future__ import annotations
-
 import base64
 import hmac
 import json

@@ -1,7 +1,5 @@
 """Singer's tap, which sends its key in the query, reads all orders."""
 
-from __future__ import annotations
-
 import json
 
 from tests.system.clients.shop import CLIENTS, AppShop

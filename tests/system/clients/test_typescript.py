@@ -1,7 +1,5 @@
 """The types that openapi-typescript generates are true of real responses."""
 
-from __future__ import annotations
-
 import json
 
 from tests.system.clients.shop import CLIENTS, SETTINGS, AppShop

@@ -1,7 +1,5 @@
 """Servers that run Debian with the real systemd, in ``systemd-nspawn``."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

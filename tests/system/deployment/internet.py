@@ -1,7 +1,5 @@
 """A closed network of servers, with DNS, Let's Encrypt's test server and a bucket."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

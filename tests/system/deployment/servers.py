@@ -1,7 +1,5 @@
 """Servers with a file system, users and processes of their own."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Configures the shop on a server, and buys from it."""
 
-from __future__ import annotations
-
 import configparser
 import json
 import math

@@ -1,7 +1,5 @@
 """The owner's own machine, from which ssh and scp reach the servers."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """Finds a replica's files, and mounts a private disk."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Invalid requests of the line protocol, sent over a real socket."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

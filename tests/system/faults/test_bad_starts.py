@@ -1,7 +1,5 @@
 """Starts that must fail with one line on standard error and a non-zero status."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import socket

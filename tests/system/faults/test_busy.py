@@ -1,7 +1,5 @@
 """Heavy load does not cost a leader its leadership (L3)."""
 
-from __future__ import annotations
-
 import threading
 from pathlib import Path
 

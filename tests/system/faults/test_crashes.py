@@ -1,7 +1,5 @@
 """Processes that are killed in the middle of writes."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Idle clients that use up all file descriptors do not lock out new clients."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Leaders are killed while customers shop."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Pausing and isolating replicas, and transferring leadership, by admin command."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase

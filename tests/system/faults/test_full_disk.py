@@ -1,7 +1,5 @@
 """A disk error stops only the affected replica, and only while the error lasts."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import resource

@@ -1,7 +1,5 @@
 """A shop whose logs are on a full disk of their own."""
 
-from __future__ import annotations
-
 import json
 import os
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """``cartnet check --live`` against healthy and faulty clusters."""
 
-from __future__ import annotations
-
 import json
 import re
 import signal

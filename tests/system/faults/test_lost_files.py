@@ -1,7 +1,5 @@
 """Replica files that are lost, replaced by old copies or altered (S1, S4)."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import sqlite3

@@ -1,7 +1,5 @@
 """A shop with one replica per group, whose files are lost, damaged or altered."""
 
-from __future__ import annotations
-
 import shutil
 import sqlite3
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A paused process makes requests late, but does not make them fail (L9)."""
 
-from __future__ import annotations
-
 from cartnet.supervisor.stalls import FREQUENT_STALLS
 from tests.system.clusters import FOUR_GROUPS, temporary_cluster
 from tests.system.conditions import eventually

@@ -1,7 +1,5 @@
 """Many clients compete for the same thing at the same time."""
 
-from __future__ import annotations
-
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Commands tell hosts that are slow from hosts that are gone."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """A process that keeps pausing starts, fails over and sells (L1, L3)."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.verification.simulator.faults.starvation import SLICES

@@ -1,7 +1,5 @@
 """Short storms, and unit tests of the storm's availability rules."""
 
-from __future__ import annotations
-
 import secrets
 from functools import partial
 from pathlib import Path

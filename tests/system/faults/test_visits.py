@@ -1,7 +1,5 @@
 """Two real web servers count each visit once, although the inventory's leader dies."""
 
-from __future__ import annotations
-
 from urllib.request import ProxyHandler, Request, build_opener
 
 from tests.system.clusters import free_ports, temporary_cluster

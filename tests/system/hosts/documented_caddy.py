@@ -1,7 +1,5 @@
 """Runs Caddy on loopback, with the manual's rules for several web servers."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import shutil

@@ -1,7 +1,5 @@
 """An imitation of Cloudflare on loopback, in front of an HTTPS site."""
 
-from __future__ import annotations
-
 import contextlib
 import ssl
 import threading

@@ -1,7 +1,5 @@
 """Hosts on loopback that sell, and are then restored."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import time

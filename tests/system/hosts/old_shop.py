@@ -1,7 +1,5 @@
 """Another platform's shop, and the steps that move it to cartnet."""
 
-from __future__ import annotations
-
 import html
 import http.client
 import re

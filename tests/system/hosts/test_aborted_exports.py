@@ -1,7 +1,5 @@
 """Behind a proxy, an export that the server aborts ends with the error row."""
 
-from __future__ import annotations
-
 import csv
 import http.client
 import io

@@ -1,7 +1,5 @@
 """The manual's Caddy rules keep visitors' addresses behind a CDN."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

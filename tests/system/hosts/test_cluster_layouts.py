@@ -1,7 +1,5 @@
 """The ``--port`` and ``--peers`` flags, ``localhost``, and groups of other sizes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase

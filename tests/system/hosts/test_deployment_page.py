@@ -4,8 +4,6 @@ Each test unpacks all blocks of its sections, so a block that is added to a page
 be added here. ``test_lost_server.py`` follows the main path, with Caddy and a bucket.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Behind Caddy, an export that fails does not look complete."""
 
-from __future__ import annotations
-
 import sys
 
 from tests.system.clusters import temporary_cluster

@@ -1,7 +1,5 @@
 """Three hosts with the configuration in deploy/, and impostors that are rejected."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import ssl

@@ -1,7 +1,5 @@
 """The ``ssl:`` ports of the console and the admin line, with curl and openssl."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import socket

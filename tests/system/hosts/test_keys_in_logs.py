@@ -1,7 +1,5 @@
 """A key or token in a URL reaches no log of cartnet, or of the shipped proxies."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Replicas that listen on a different address from the one they advertise."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Simulated machines do not disturb tests that run in other processes."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

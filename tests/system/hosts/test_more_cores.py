@@ -3,8 +3,6 @@
 ``test_systemd.py`` tests its units.
 """
 
-from __future__ import annotations
-
 import json
 import re
 

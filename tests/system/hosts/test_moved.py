@@ -1,7 +1,5 @@
 """Replicas whose addresses change, as with a new machine or container."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase

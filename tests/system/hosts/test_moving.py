@@ -1,7 +1,5 @@
 """A shop moves in from Shopify, with real processes and a real picture server."""
 
-from __future__ import annotations
-
 from tests.system.clusters import temporary_cluster
 from tests.system.hosts.old_shop import (
     move_in,

@@ -1,7 +1,5 @@
 """Clusters that use host names, with slow or failing DNS."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The console behind a real nginx."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Hosts of the old cluster return after the shop was restored without them."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

@@ -1,7 +1,5 @@
 """The storm's proxy injects exactly the requested faults."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import threading

@@ -1,7 +1,5 @@
 """The operator's guide works on Debian with the real systemd, pip and Caddy."""
 
-from __future__ import annotations
-
 import fcntl
 import math
 import re

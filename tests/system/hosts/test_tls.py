@@ -1,7 +1,5 @@
 """A cluster whose processes use TLS with each other."""
 
-from __future__ import annotations
-
 import shutil
 import ssl
 import subprocess

@@ -1,7 +1,5 @@
 """``deploy/install`` upgrades a shop on three hosts, and one on PostgreSQL."""
 
-from __future__ import annotations
-
 import shutil
 from contextlib import ExitStack
 from pathlib import Path

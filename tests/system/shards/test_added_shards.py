@@ -1,7 +1,5 @@
 """A shop grows from two shards to four while customers shop and leaders die."""
 
-from __future__ import annotations
-
 import itertools
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Hosts whose configuration lacks an added shard still run their replicas of it."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The recipe in docs/operator/cluster.md turns one server into three hosts."""
 
-from __future__ import annotations
-
 from tests.system.conditions import eventually
 from tests.system.deployment import shop
 from tests.system.deployment.internet import ORIGIN, internet_of, needs_servers

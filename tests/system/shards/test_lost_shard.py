@@ -1,7 +1,5 @@
 """A lost shard returns after one of its usernames was registered again."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.system.clusters import temporary_cluster

@@ -1,7 +1,5 @@
 """A shop that is restarted with a ``[shard:s2]`` section missing."""
 
-from __future__ import annotations
-
 import itertools
 import sqlite3
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The admin commands for shards, in a process that starts the new replicas itself."""
 
-from __future__ import annotations
-
 import socket
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path

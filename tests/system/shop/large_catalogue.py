@@ -1,7 +1,5 @@
 """Imports ten thousand items, and watches their events."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """An app polls and writes orders over HTTPS, with real processes on both engines."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import ssl

@@ -1,7 +1,5 @@
 """The books of real processes after a restore, a recovery, a copy or a lost group."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The books of a shop whose leaders keep dying, with real processes (B1 to B4)."""
 
-from __future__ import annotations
-
 import itertools
 import threading
 from collections import Counter

@@ -1,7 +1,5 @@
 """Importing catalogue files into a real cluster with the command line."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Only a new shop whose configuration asks for it starts closed, on both engines."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

@@ -1,7 +1,5 @@
 """A crawler without JavaScript visits a real shop with 10,000 items."""
 
-from __future__ import annotations
-
 import itertools
 from contextlib import closing
 from http.client import HTTPConnection

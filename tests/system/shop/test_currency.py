@@ -1,7 +1,5 @@
 """A change of currency rewrites no order."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.system.clusters import temporary_cluster

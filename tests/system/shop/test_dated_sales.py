@@ -1,7 +1,5 @@
 """A sale reaches the watchers, carts and cached pages of real processes."""
 
-from __future__ import annotations
-
 import time
 from urllib.request import urlopen
 

@@ -1,7 +1,5 @@
 """The largest delivery, and the memory of it in a restored or copied shop."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

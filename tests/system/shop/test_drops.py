@@ -1,7 +1,5 @@
 """A drop on real processes, of which the inventory's leader dies around the opening."""
 
-from __future__ import annotations
-
 import time
 from concurrent.futures import ThreadPoolExecutor
 

@@ -1,7 +1,5 @@
 """A guest's orders move to their new account, on both engines."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.system.clusters import temporary_cluster

@@ -1,7 +1,5 @@
 """Imports of 10,000 items into a real cluster that is killed or interrupted."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Real processes and aiosmtpd, on both engines: PDF files by mail and as downloads."""
 
-from __future__ import annotations
-
 import io
 from zipfile import ZipFile
 

@@ -1,10 +1,8 @@
 """Balancers, web servers and admin commands with 10,000 items, in real processes."""
 
-from __future__ import annotations
-
 import json
 from contextlib import ExitStack, closing
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 from tests.released.websocket import WebSocket
 from tests.system.clusters import ProcessCluster, temporary_cluster
@@ -18,9 +16,6 @@ from tests.system.shop.large_catalogue import (
     shows,
 )
 from tests.system.web import api
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 
 def test_shop_grows_large_fails_over_and_shrinks(tmp_path: Path) -> None:

@@ -1,7 +1,5 @@
 """Real processes, aiosmtpd and a webhook, on both engines: failover, restore, copy."""
 
-from __future__ import annotations
-
 import base64
 import re
 import shutil

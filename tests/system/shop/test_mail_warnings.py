@@ -1,7 +1,5 @@
 """The backlog's metric and the notices of shards, in real processes on both engines."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Data of early releases, from the archives in ``tests/released``, in today's shop."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial

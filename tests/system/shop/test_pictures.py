@@ -1,7 +1,5 @@
 """Pictures in real clusters: lost hosts and backups."""
 
-from __future__ import annotations
-
 import shutil
 import socket
 import zipfile

@@ -4,8 +4,6 @@ The instance has its own folders, listens on loopback, delivers to local mailbox
 has no SMTP client and looks nothing up.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import socket

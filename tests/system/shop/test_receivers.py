@@ -1,7 +1,5 @@
 """Webhooks that fail, hang or go down while the cluster's processes are killed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Search in a cluster of real processes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Second factors on replicas, with codes from oathtool."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.system.clusters import free_ports, temporary_cluster

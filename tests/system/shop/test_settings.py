@@ -1,7 +1,5 @@
 """Saved settings reach every process, and outlast restarts and a differing file."""
 
-from __future__ import annotations
-
 from urllib.request import urlopen
 
 import pytest

@@ -1,7 +1,5 @@
 """The traces that a stolen login leaves, with real processes on both engines."""
 
-from __future__ import annotations
-
 import json
 from urllib.request import Request, urlopen
 

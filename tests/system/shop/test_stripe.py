@@ -1,7 +1,5 @@
 """Card payments with real processes, on both engines, against the fake Stripe."""
 
-from __future__ import annotations
-
 import math
 import random
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Uploads of tax tables while the inventory's leader dies, with real processes."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.shop.tax_table.ohio import COLUMBUS, SETTINGS

@@ -1,7 +1,5 @@
 """A new shop accepts its first order of variants without a retry."""
 
-from __future__ import annotations
-
 from tests.system.clusters import temporary_cluster
 from tests.system.web import api
 

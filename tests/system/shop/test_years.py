@@ -1,7 +1,5 @@
 """A short part of ``python -m tests.system.years``."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The command line of the chaos test."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Records every attempt at a call as its client saw it."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter, defaultdict

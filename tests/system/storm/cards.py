@@ -1,7 +1,5 @@
 """Card payments, refunds and a discount code during a storm, with a fake Stripe."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """The clients that shop, register and restock during a storm."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from random import Random

@@ -4,8 +4,6 @@ Run as a script, it does the work. For each piece it prints when it was due, whe
 finished, and how long a following fsync took.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Disk faults: full disks, and damaged, deleted or outdated database files."""
 
-from __future__ import annotations
-
 import os
 import resource
 import shutil

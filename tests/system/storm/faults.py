@@ -1,7 +1,5 @@
 """Chooses and injects the faults of one group, one after another."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter

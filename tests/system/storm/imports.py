@@ -1,7 +1,5 @@
 """The client that keeps importing a large catalogue during a storm."""
 
-from __future__ import annotations
-
 from typing import Any, Final, override
 
 from tests.system.customers import RetryingClient

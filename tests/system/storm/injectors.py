@@ -1,7 +1,5 @@
 """Injects and heals faults by signal, admin command, network and disk."""
 
-from __future__ import annotations
-
 import abc
 import json
 import signal

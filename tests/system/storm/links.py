@@ -1,7 +1,5 @@
 """Network faults: partitions, and delayed, lost, damaged or duplicated messages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial

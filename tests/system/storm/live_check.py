@@ -1,7 +1,5 @@
 """Runs ``cartnet check --live`` during a storm."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import sysconfig

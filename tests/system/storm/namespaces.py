@@ -6,8 +6,6 @@ can be filled. The test process must be allowed to create namespaces and must ru
 isolated ones (:func:`isolated_command`).
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

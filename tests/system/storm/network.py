@@ -1,7 +1,5 @@
 """The interface of a network that can inject faults between replicas."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Records the injected faults and derives when each group may be unavailable."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set

@@ -1,7 +1,5 @@
 """One proxied connection: two sockets, and a message stream in each direction."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct
@@ -9,13 +7,11 @@ from bisect import insort
 from collections import deque
 from collections.abc import Callable, Sequence
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, override
+from typing import Any, Final, NamedTuple, override
 
 from cartnet.base.limits import LINE_BYTES_MAX
-
-if TYPE_CHECKING:
-    from tests.system.storm.network import Direction, LinkFault
-    from tests.system.storm.proxy import FaultProxy
+from tests.system.storm.network import Direction, LinkFault
+lazy from tests.system.storm.proxy import FaultProxy
 
 HELD_BYTES_MAX: Final = 1024 * 1024
 """Reading pauses when more than this is buffered in one direction."""

@@ -9,8 +9,6 @@ detectable. It also duplicates, delays and reorders whole Raft messages, which R
 to tolerate.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import threading

@@ -4,17 +4,14 @@
 every connection to ``HOST`` with its original port.
 """
 
-from __future__ import annotations
-
 import runpy
 import sys
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+from twisted.internet.interfaces import IStreamClientEndpoint
 
 from cartnet.replication.cluster.address import join, split
 from cartnet.server.system_environment import SocketNetwork
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IStreamClientEndpoint
 
 _direct_client: Final = SocketNetwork.client
 

@@ -1,7 +1,5 @@
 """Formats the results of a storm."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Clients that cancel, pay and pack the same order concurrently during a storm."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from random import Random

@@ -1,7 +1,5 @@
 """Runs one storm, from an empty folder to the findings."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext

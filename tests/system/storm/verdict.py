@@ -1,7 +1,5 @@
 """Checks that calls were slow or failed only during an election or lost majority."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from functools import cache
 from typing import Final

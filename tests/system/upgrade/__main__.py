@@ -1,7 +1,5 @@
 """The command line of the rolling upgrade test."""
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """The clients that shop during an upgrade, and the time that they wait."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import time

@@ -1,7 +1,5 @@
 """Polls the status of groups while their members are upgraded."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from functools import partial

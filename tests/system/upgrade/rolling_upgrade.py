@@ -1,7 +1,5 @@
 """Runs one rolling upgrade, from the first old process to the result."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

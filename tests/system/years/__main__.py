@@ -1,7 +1,5 @@
 """The command line of the long-term maintenance test."""
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """The shoppers of the long-term test, and the time that they wait."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import override
 

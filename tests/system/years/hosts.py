@@ -1,7 +1,5 @@
 """Manages hosts. Host n is one process that runs replica n of every group."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from itertools import cycle

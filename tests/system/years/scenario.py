@@ -1,7 +1,5 @@
 """The maintenance steps, and the checks after each of them."""
 
-from __future__ import annotations
-
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final

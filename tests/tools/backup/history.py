@@ -1,7 +1,5 @@
 """A shop in memory whose groups can be copied as of any earlier moment."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Reconciles a copy of a ``History``, and checks the result."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import Any

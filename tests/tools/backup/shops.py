@@ -1,7 +1,5 @@
 """Shops in memory, and the places to which their backups are restored."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from pathlib import Path

@@ -3,8 +3,6 @@
 The file system is a tmpfs in a child process's mount namespace.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import shutil

@@ -1,7 +1,5 @@
 """A shop's files at the newest format, on which tests run the real commands."""
 
-from __future__ import annotations
-
 import argparse
 import io
 from contextlib import redirect_stdout

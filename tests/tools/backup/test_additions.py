@@ -1,7 +1,5 @@
 """A restore keeps an addition with its original, and takes its stock once."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest

@@ -1,7 +1,5 @@
 """A backup's file appears only when complete, and a killed command leaves none."""
 
-from __future__ import annotations
-
 import errno
 import os
 import signal

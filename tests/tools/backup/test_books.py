@@ -1,10 +1,9 @@
 """A restore leaves sound books, wherever each group was cut."""
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Callable, Iterator
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pytest
 
@@ -26,14 +25,10 @@ from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.tools.backup.pending_orders import settle_orders
 from cartnet.tools.backup.reconcile import after_recovery, after_restore
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from tests.shop.log_fixture import START
 from tests.tools.backup.history import History
 from tests.verification.offline.trade import TERMS
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-
-    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 pytestmark = pytest.mark.standard
 

@@ -1,7 +1,5 @@
 """A restore restocks a cancelled order exactly if its cancellation did."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.checkout.results import RestockBegun

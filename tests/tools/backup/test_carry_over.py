@@ -1,7 +1,5 @@
 """A restore repeats the later revocations and erasures that are recorded, no others."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 import msgspec

@@ -1,7 +1,5 @@
 """A backup that does not fit says how much space it needs, and fills no disk."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import tempfile

@@ -1,7 +1,5 @@
 """A restore to an earlier time lists each change of money or goods that it drops."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

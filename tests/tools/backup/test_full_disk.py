@@ -1,7 +1,5 @@
 """On a full disk, ``restore`` and ``recover`` fail cleanly with a one-line error."""
 
-from __future__ import annotations
-
 import os
 import re
 from functools import partial

@@ -1,7 +1,5 @@
 """A command stops if the folder that serves as the bucket does not respond."""
 
-from __future__ import annotations
-
 import os
 from concurrent.futures import wait
 from contextlib import closing

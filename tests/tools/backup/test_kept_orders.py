@@ -1,7 +1,5 @@
 """An account finds its orders on other shards, even if its own copy is older."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.accounts.commands import CreateGuest, DeleteAccount

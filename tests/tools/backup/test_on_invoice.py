@@ -1,7 +1,5 @@
 """A restore never lets an order on invoice expire, and names one that it drops."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

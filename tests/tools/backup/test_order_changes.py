@@ -1,7 +1,5 @@
 """A restore moves the stock of each swap and exchange exactly once."""
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import product
 from random import Random

@@ -1,7 +1,5 @@
 """A restore or recovery continues above every order number that it can find."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The steps that orders have yet to take survive a restore, and do not obstruct it."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 import pytest

@@ -1,7 +1,5 @@
 """A restore makes the lookups that a leader would add to an order's allocation."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.carts.commands import AddToCart

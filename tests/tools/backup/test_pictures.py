@@ -1,10 +1,8 @@
 """Pictures in backups: shared ones, and missing ones."""
 
-from __future__ import annotations
-
 import os
 import shutil
-from typing import TYPE_CHECKING
+from pathlib import Path
 
 import pytest
 
@@ -20,9 +18,6 @@ from tests.shop.pictures.photos import name_of, small
 from tests.tools.backup.shops import NOW, add_pictured_items
 from tests.tools.backup.small_disk import quiet
 from tests.verification.offline.cluster_files import ClusterFiles, topology
-
-if TYPE_CHECKING:
-    from pathlib import Path
 
 pytestmark = pytest.mark.full
 

@@ -1,7 +1,5 @@
 """A restore keeps a pre-order's date, hold and text."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.carts.commands import AddToCart

@@ -1,7 +1,5 @@
 """After a recovery loses data, a backup and restore make the groups agree again."""
 
-from __future__ import annotations
-
 import os
 from contextlib import closing
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Tests for ``cartnet recover`` and ``check`` on the files of one shard."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """``cartnet recover`` asks a group's members whether a majority is still running."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import msgspec

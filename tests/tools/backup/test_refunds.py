@@ -1,12 +1,11 @@
 """A restore makes refunds, restocks and codes agree, wherever each group was cut."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 lazy from pathlib import Path
 
 import pytest
@@ -41,9 +40,6 @@ from tests.tools.backup.reconciliation import (
 from tests.verification.offline.cluster_files import topology
 from tests.verification.offline.trade import write_trade_files
 lazy from cartnet.tools.backup.working_copy import ShopCopy
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
 
 pytestmark = pytest.mark.standard
 

@@ -1,7 +1,5 @@
 """The mark of a rehearsal: who writes it, and how a data folder is judged."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from contextlib import closing

@@ -1,7 +1,5 @@
 """A backup keeps the logins, and ``restore --replace`` drops no order unasked."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests for writing a backup and restoring it."""
 
-from __future__ import annotations
-
 import os
 import zipfile
 from contextlib import closing

@@ -1,7 +1,5 @@
 """Backups, restores and the other offline tools, with shards that were added later."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A restore completes an order that staff had begun, and lets a retry find it."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base import versions

@@ -4,8 +4,6 @@ The maps name those rules, or say why none is needed. A new feature fails these 
 until it is listed.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 from pathlib import Path

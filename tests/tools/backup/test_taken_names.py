@@ -1,7 +1,5 @@
 """The offline tools, with a username that two shards have held."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A restore tells the operator that it may have undone unsubscribes."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

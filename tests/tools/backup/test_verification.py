@@ -1,10 +1,8 @@
 """``cartnet backup --verify``."""
 
-from __future__ import annotations
-
 import zipfile
+from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import msgspec
 import pytest
@@ -17,9 +15,6 @@ from cartnet.replication.replica.backup_source import BackupSource
 from cartnet.tools.backup.archive_file import create_archive
 from cartnet.tools.main import main
 from tests.verification.offline.cluster_files import ClusterFiles, topology
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
 
 pytestmark = pytest.mark.full
 

@@ -1,7 +1,5 @@
 """Temporary folders do not outlive the command that made them."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Copies pictures into an in-memory shop."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 from twisted.internet.defer import Deferred

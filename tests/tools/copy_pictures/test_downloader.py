@@ -1,7 +1,5 @@
 """Downloads from scripted servers on a simulated network. No socket is opened."""
 
-from __future__ import annotations
-
 from ipaddress import ip_address
 
 import pytest

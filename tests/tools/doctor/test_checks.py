@@ -1,7 +1,5 @@
 """The doctor's time limit, its secrets, and its checks of a folder as a bucket."""
 
-from __future__ import annotations
-
 import threading
 import time
 from types import SimpleNamespace

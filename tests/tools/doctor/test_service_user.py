@@ -1,7 +1,5 @@
 """The doctor judges a theme by what the service can read, whoever runs it."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -1,7 +1,5 @@
 """Builds the observations of a live check from scripted operations."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Tests for ``check --live --chaos``, using a real admin port."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from random import Random
 from typing import Any, override

@@ -1,7 +1,5 @@
 """Tests for the final phase of a live check when groups reject writes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from random import Random
 from typing import Any, override

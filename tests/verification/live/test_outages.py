@@ -1,7 +1,5 @@
 """Tests for measuring outages and attributing them to groups."""
 
-from __future__ import annotations
-
 from typing import Any, override
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Tests that a live check writes its output files atomically."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

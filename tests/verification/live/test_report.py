@@ -1,7 +1,5 @@
 """Tests for the HTML report, the history file and the statistics of a live check."""
 
-from __future__ import annotations
-
 import io
 import json
 from collections import Counter

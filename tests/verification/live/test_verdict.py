@@ -1,7 +1,5 @@
 """Tests that a live check passes correct runs and reports each kind of violation."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import re

@@ -1,7 +1,5 @@
 """A base class for tests of ``cartnet check``."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from dataclasses import replace

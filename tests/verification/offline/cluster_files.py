@@ -1,7 +1,5 @@
 """Creates a whole cluster's files with the real state machines and storage."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 from itertools import cycle

@@ -1,7 +1,5 @@
 """Tests that ``cartnet check`` finds each kind of damage and names the right file."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import shutil

@@ -1,7 +1,5 @@
 """Tests that ``cartnet check`` finds disputed money that is also due."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import override
 

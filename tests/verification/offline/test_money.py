@@ -1,7 +1,5 @@
 """Tests that ``cartnet check`` finds wrong totals, refunds, codes and restocks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import override
 

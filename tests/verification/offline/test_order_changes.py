@@ -1,7 +1,5 @@
 """Tests that ``cartnet check`` finds swaps and exchanges that moved the wrong stock."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.orders import unit_counts

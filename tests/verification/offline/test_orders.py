@@ -1,7 +1,5 @@
 """Tests that ``cartnet check`` finds inconsistent orders, payments and events."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any, override
 

@@ -1,7 +1,5 @@
 """Tests that ``cartnet check`` finds a replaced order's payment being used twice."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import override
 

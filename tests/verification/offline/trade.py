@@ -1,7 +1,5 @@
 """Sells, pays and refunds orders with settings and codes, one log entry at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from itertools import count
 from pathlib import Path

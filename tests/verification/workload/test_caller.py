@@ -1,7 +1,5 @@
 """Tests for the base workload client."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

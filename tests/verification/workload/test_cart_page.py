@@ -1,7 +1,5 @@
 """Tests for the workload's cart subscription."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

@@ -1,7 +1,5 @@
 """Tests for invariant O2: two simultaneous corrections of an order both take effect."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 from unittest.mock import AsyncMock, Mock

@@ -1,7 +1,5 @@
 """Tests for the linearizability checker, using a read/write register."""
 
-from __future__ import annotations
-
 import itertools
 from typing import Any
 

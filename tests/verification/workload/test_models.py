@@ -1,7 +1,5 @@
 """Tests for the sequential models of carts, usernames and the inventory (S5)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase

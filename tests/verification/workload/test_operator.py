@@ -1,7 +1,5 @@
 """Tests for the workload's operator, whose account other clients may share."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests for invariant F1: reading an order event again gives the same order."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 from unittest.mock import Mock

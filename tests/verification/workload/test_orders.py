@@ -1,7 +1,5 @@
 """Tests for the checks on order totals and order lists."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Tests for the prober, which checks that every group accepts writes."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

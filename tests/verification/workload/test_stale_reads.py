@@ -1,7 +1,5 @@
 """Tests for the checks on stale reads."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase

@@ -1,7 +1,5 @@
 """Reads the entries of a product feed."""
 
-from __future__ import annotations
-
 from xml.etree import ElementTree
 
 GOOGLE = "{http://base.google.com/ns/1.0}"

@@ -1,7 +1,5 @@
 """The product feed and its report, read by the standard library's parsers."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from http.client import IncompleteRead
 

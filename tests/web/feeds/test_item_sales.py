@@ -1,7 +1,5 @@
 """An item's own sale, from the API call to the product feed."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """The feed dates running sales, and announces each item's next one."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """Nothing public reveals a sale before its notice begins."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.shop import ShopConfig

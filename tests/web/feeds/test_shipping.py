@@ -1,7 +1,5 @@
 """Shipping classes and lead times in the product feed."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.shop import ShopConfig

@@ -1,7 +1,5 @@
 """A web server that makes PDF files, in front of a whole shop in memory."""
 
-from __future__ import annotations
-
 import io
 
 from pypdf import PdfReader

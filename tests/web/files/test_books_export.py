@@ -1,7 +1,5 @@
 """The journal and the tax report as CSV files."""
 
-from __future__ import annotations
-
 import csv
 import io
 from collections import Counter

@@ -1,7 +1,5 @@
 """Catalogue import and export, and picture uploads, over HTTP."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The parameters that say what a workbook means reach the process that reads it."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.importer.files import workbook

@@ -1,7 +1,5 @@
 """Imports whose result depends on what the shop already has."""
 
-from __future__ import annotations
-
 import csv
 import io
 from collections.abc import Iterator

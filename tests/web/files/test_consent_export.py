@@ -1,7 +1,5 @@
 """The files of marketing consents and of unsubscribes."""
 
-from __future__ import annotations
-
 import csv
 import io
 from datetime import datetime

@@ -1,7 +1,5 @@
 """Uploading files of discount codes."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

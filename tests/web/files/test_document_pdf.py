@@ -1,7 +1,5 @@
 """The download of one invoice or credit note as a PDF file."""
 
-from __future__ import annotations
-
 import json
 from contextlib import contextmanager
 

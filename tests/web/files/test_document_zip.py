@@ -1,7 +1,5 @@
 """The download of a period's PDF files as one ZIP file."""
 
-from __future__ import annotations
-
 import io
 from http.client import IncompleteRead
 from zipfile import ZipFile

@@ -1,7 +1,5 @@
 """The audit log's records of downloads."""
 
-from __future__ import annotations
-
 from tests.web.files.pdf_site import PdfSite
 
 

@@ -1,7 +1,5 @@
 """A failed export never looks complete, and a client cannot hold one open."""
 
-from __future__ import annotations
-
 import csv
 import errno
 import io

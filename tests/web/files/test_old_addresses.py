@@ -1,7 +1,5 @@
 """An imported file's old addresses lead to their products, or the report warns."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.pages.shop_fixture import PagesTestCase

@@ -1,7 +1,5 @@
 """The CSV export of orders: completeness, date filters and formula escaping."""
 
-from __future__ import annotations
-
 import csv
 import io
 from functools import partial

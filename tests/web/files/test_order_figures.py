@@ -1,7 +1,5 @@
 """The figures in the orders' spreadsheet, for orders that a shop has really handled."""
 
-from __future__ import annotations
-
 import csv
 import io
 from zoneinfo import ZoneInfo

@@ -1,7 +1,5 @@
 """Sales by product and by buyer, for orders that a shop has really handled."""
 
-from __future__ import annotations
-
 import csv
 import io
 

@@ -1,7 +1,5 @@
 """Uploading and serving item pictures over HTTP."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from unittest.mock import patch
 

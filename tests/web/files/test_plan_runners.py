@@ -1,7 +1,5 @@
 """An import whose child process fails gets an explanation, and no new child."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 import pytest

@@ -1,7 +1,5 @@
 """Uploading the reviews of a previous shop."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.base.errors import ApiError

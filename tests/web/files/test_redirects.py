@@ -1,7 +1,5 @@
 """Uploading and downloading redirects as a table."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Loading and removing the sample catalogue over HTTP."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Uploading files of tax rates."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.importer.uploads import tax_plan

@@ -1,7 +1,5 @@
 """The sample settings and sale, over HTTP."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import fail
 

@@ -1,7 +1,5 @@
 """Every upload shows the words of a guessed encoding, and accepts another."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.http_harness import ConsoleHarness, asset_folder

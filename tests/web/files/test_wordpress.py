@@ -1,7 +1,5 @@
 """Keeping a WooCommerce shop's addresses with WordPress's own export."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.importer.wordpress import EXPORT, PRODUCTS, export, post

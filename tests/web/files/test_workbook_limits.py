@@ -1,7 +1,5 @@
 """Tiny workbooks that describe gigabytes of cells are refused without harm."""
 
-from __future__ import annotations
-
 import resource
 import sys
 from collections.abc import Iterator

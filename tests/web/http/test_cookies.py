@@ -1,7 +1,5 @@
 """Parsing of the Host, Origin and Cookie headers."""
 
-from __future__ import annotations
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import SESSION_CHARACTERS_MAX

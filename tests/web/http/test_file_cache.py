@@ -1,7 +1,5 @@
 """Assets and small pictures are served from memory after their first request."""
 
-from __future__ import annotations
-
 import re
 from unittest.mock import patch
 

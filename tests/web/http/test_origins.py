@@ -1,7 +1,5 @@
 """Listed sites may call the API with bearer tokens, and never with cookies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Only trusted proxies can set the client's address and scheme."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

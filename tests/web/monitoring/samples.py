@@ -1,7 +1,5 @@
 """Builds the reports that the history of metrics records."""
 
-from __future__ import annotations
-
 from cartnet.web.report import ClusterReport, Conservation, LoadReport
 
 

@@ -1,7 +1,5 @@
 """The stored history of charts and timeline events."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The liveness, readiness and metrics endpoints."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Prometheus' own tool accepts the shipped rules, and they fire as documented."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

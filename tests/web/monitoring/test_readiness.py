@@ -1,7 +1,5 @@
 """A replica's reason for not being ready reaches ``/readyz`` and ``/metrics``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import msgspec

@@ -1,7 +1,5 @@
 """Parses pages with the standard library, and crawls a shop without running scripts."""
 
-from __future__ import annotations
-
 import json
 from collections import deque
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """A base class for tests of pages that come from the cache."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import msgspec

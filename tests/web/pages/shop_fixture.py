@@ -1,7 +1,5 @@
 """An in-memory shop with the real templates."""
 
-from __future__ import annotations
-
 from itertools import count
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The requests that count as visits, and the redirects that keep their sources."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

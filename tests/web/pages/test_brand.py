@@ -1,7 +1,5 @@
 """The shop's logo, accent colour, home page and footer."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

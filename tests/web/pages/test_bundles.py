@@ -1,7 +1,5 @@
 """Joining and stripping the pages' scripts, checked by Node.js and Acorn."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import os

@@ -1,7 +1,5 @@
 """The fallbacks for ``light-dark()``. Their effect is tested in a browser."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

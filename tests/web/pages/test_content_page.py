@@ -1,7 +1,5 @@
 """The shop's own pages in the storefront."""
 
-from __future__ import annotations
-
 from tests.web.pages.documents import sitemap_urls
 from tests.web.pages.shop_fixture import ORIGIN, PagesTestCase
 

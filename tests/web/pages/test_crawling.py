@@ -1,7 +1,5 @@
 """What a search engine finds: links, the sitemap, and the addresses in both."""
 
-from __future__ import annotations
-
 from urllib.robotparser import RobotFileParser
 
 import pytest

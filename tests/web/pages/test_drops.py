@@ -1,7 +1,5 @@
 """The server's pages of items that cannot be ordered yet."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from zoneinfo import ZoneInfo
 

@@ -1,7 +1,5 @@
 """The home page's sections, the menu, the offers, and the owner's order of products."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

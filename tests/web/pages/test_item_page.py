@@ -1,7 +1,5 @@
 """The page of an item: its details, variants and structured data."""
 
-from __future__ import annotations
-
 import itertools
 import random
 

@@ -1,7 +1,5 @@
 """An item's page is right and prompt while the search index takes in a large change."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

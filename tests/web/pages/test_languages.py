@@ -1,7 +1,5 @@
 """The shop's pages in other languages."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Pages are served from the cache under a lease, and are never a second out of date."""
 
-from __future__ import annotations
-
 import gzip
 from random import Random
 from typing import Any

@@ -1,7 +1,5 @@
 """The home, category and search pages."""
 
-from __future__ import annotations
-
 import pytest
 from msgspec.structs import replace
 

@@ -1,7 +1,5 @@
 """The header's menu follows the categories, and shares the header's row if it fits."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.redirects.routes import REDIRECT_DELAY_SECONDS_MAX

@@ -1,7 +1,5 @@
 """Lists that are filtered by size or colour, and swatches."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

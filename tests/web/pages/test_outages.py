@@ -1,7 +1,5 @@
 """The shop's pages while the inventory does not answer, and under a rate limit."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred, fail
 from twisted.internet.task import Clock

@@ -1,7 +1,5 @@
 """The settings in a page's script, and ``public_stock`` and ``home_category``."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """Titles, descriptions, brands, unit prices and related products on the pages."""
 
-from __future__ import annotations
-
 import math
 import random
 from fractions import Fraction

@@ -1,7 +1,5 @@
 """Cards and items' pages show ratings and reviews, and still come from the cache."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Old addresses, as browsers and crawlers request them."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import fail
 

@@ -1,7 +1,5 @@
 """Rendered pages are reused, but never after their data has changed."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.trial.unittest import SynchronousTestCase
 

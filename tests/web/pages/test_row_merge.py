@@ -1,7 +1,5 @@
 """The console's three-way merge of lists, on random edits by two people."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from itertools import combinations

@@ -1,7 +1,5 @@
 """Dated sales, prior prices and further categories on the server's pages."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.shop.search.indexer import Indexer

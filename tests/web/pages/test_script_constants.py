@@ -1,9 +1,9 @@
 """The module through which the scripts get the server's limits and lists."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, get_args
+from collections.abc import Iterable
+from pathlib import Path
+from typing import get_args
 
 import pytest
 
@@ -17,10 +17,6 @@ from cartnet.web.files.csv_format import SEPARATORS
 from cartnet.web.pages.script_constants import CONSTANTS
 from cartnet.web.pages.static_files import StaticFiles
 from cartnet.web.report import EventKind
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-    from pathlib import Path
 
 SCRIPTS = [
     path.read_text("utf-8") for path in resource("web_console").glob("js/**/*.js")

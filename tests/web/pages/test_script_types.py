@@ -1,7 +1,5 @@
 """``.ci/tsc`` accepts a typed script that uses the library, and reports mistakes."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Pre-orders, text boxes and the order of option values in the server's pages."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.web.pages import storefront

@@ -1,7 +1,5 @@
 """The title and description that an item's page gives to search engines."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.pages.shop_fixture import PagesTestCase

@@ -1,7 +1,5 @@
 """Pages' notes on shipping, their delivery times, and the manufacturer's details."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

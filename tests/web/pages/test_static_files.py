@@ -1,7 +1,5 @@
 """Pages and assets: versioning, caching and compression."""
 
-from __future__ import annotations
-
 import gzip
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Loading a theme's folder, and the errors for a broken one."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """An API client that checks each request and response against the OpenAPI document."""
 
-from __future__ import annotations
-
 import itertools
 from copy import deepcopy
 from typing import Any

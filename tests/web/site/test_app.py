@@ -1,7 +1,5 @@
 """The HTTP API: each route's behaviour, its errors, and what it must not reveal."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 from unittest.mock import ANY

@@ -1,7 +1,5 @@
 """The upload and download routes demand the rights that the manual gives for them."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """A console page from before an upgrade still means what it meant."""
 
-from __future__ import annotations
-
 from tests.web.http_harness import HOST
 from tests.web.woocommerce.orders_fixture import OrdersTestCase
 

@@ -1,7 +1,5 @@
 """The OpenAPI document and the API agree with each other."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

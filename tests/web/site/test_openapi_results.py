@@ -4,8 +4,6 @@ Call a new operation in one of the scenarios. Read a list while it has entries, 
 an empty list fits any schema.
 """
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -4,8 +4,6 @@ The lists come from the registries, so a new entry is tried without being added 
 must treat a packer like a caller who has no right to orders, unless it is in ``OPEN``.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import re

@@ -1,7 +1,5 @@
 """The queue that limits how many HTTP requests are worked on at once."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

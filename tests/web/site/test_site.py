@@ -1,7 +1,5 @@
 """HTTP connections: limits, common response headers and shutdown."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

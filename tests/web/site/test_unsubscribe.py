@@ -1,7 +1,5 @@
 """The page behind a mail's link to unsubscribe, and the one-click POST of RFC 8058."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.defer import Deferred, fail
 

@@ -1,7 +1,5 @@
 """WebSockets: admission, messages, sessions, backpressure and shutdown."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

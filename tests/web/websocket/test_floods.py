@@ -1,7 +1,5 @@
 """A read that is full of tiny messages is handled over several turns of the reactor."""
 
-from __future__ import annotations
-
 from tests.web.websocket_harness import WebSocketHarness, frame
 
 COUNT = 1_500

@@ -1,7 +1,5 @@
 """WebSockets over TCP, with Autobahn's own client at the other end."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path

@@ -1,7 +1,5 @@
 """An in-memory shop with a connected app."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from typing import Any
 

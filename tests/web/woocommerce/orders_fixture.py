@@ -1,7 +1,5 @@
 """An in-memory shop with apps and three orders."""
 
-from __future__ import annotations
-
 import msgspec
 
 from tests.shop.books.bookshop import ADDRESS, GERMANY

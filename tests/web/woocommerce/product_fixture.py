@@ -1,7 +1,5 @@
 """A shop with a connected app, a simple product and a variable one."""
 
-from __future__ import annotations
-
 from tests.web.woocommerce.app_fixture import AppTestCase
 
 

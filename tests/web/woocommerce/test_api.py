@@ -1,7 +1,5 @@
 """Tests of app keys, and of the behaviour that all WooCommerce resources share."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

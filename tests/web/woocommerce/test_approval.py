@@ -1,7 +1,5 @@
 """Tests of ``/wc-auth``, with a fake in place of the HTTP client."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

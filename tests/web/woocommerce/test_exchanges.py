@@ -1,7 +1,5 @@
 """The free order of an exchange, as apps see it."""
 
-from __future__ import annotations
-
 from tests.web.woocommerce.orders_fixture import OrdersTestCase
 
 MUGS = [{"item": "mug", "quantity": 1}]

@@ -1,7 +1,5 @@
 """Apps put orders on hold by writing their status."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.woocommerce.orders_fixture import OrdersTestCase

@@ -1,7 +1,5 @@
 """An order on invoice, as apps and the exported files show it."""
 
-from __future__ import annotations
-
 import csv
 from datetime import datetime
 from zoneinfo import ZoneInfo

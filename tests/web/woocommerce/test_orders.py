@@ -1,7 +1,5 @@
 """Orders and their notes in WooCommerce's API."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """An engraved pre-order, as apps and the exported files show it."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.woocommerce.orders_fixture import OrdersTestCase

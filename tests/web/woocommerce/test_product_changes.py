@@ -1,7 +1,5 @@
 """An app's change of a product takes effect, is refused, or is listed as ignored."""
 
-from __future__ import annotations
-
 import msgspec
 import pytest
 

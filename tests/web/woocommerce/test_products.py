@@ -1,7 +1,5 @@
 """Products, variations and categories, as an app reads and writes them."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The read-only resources and the empty lists of WooCommerce's API."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.web.woocommerce.amounts import rate_id

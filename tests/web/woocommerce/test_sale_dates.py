@@ -1,7 +1,5 @@
 """Apps read and write the dates of a product's sale price."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import msgspec

@@ -1,7 +1,5 @@
 """Apps see surcharges as shipping, and list, read and write shipping classes."""
 
-from __future__ import annotations
-
 import msgspec
 
 from tests.web.woocommerce.orders_fixture import OrdersTestCase

@@ -1,7 +1,5 @@
 """An order's source in WooCommerce's ``meta_data``."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.woocommerce.orders_fixture import OrdersTestCase

@@ -1,7 +1,5 @@
 """Apps see a swapped order's new items, and keep the ids that they have stored."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -1,7 +1,5 @@
 """A test order, as apps see it."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.web.woocommerce.orders_fixture import OrdersTestCase

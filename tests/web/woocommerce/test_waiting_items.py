@@ -1,7 +1,5 @@
 """An item that waits for its opening, as apps and Google's feed show it."""
 
-from __future__ import annotations
-
 import pytest
 
 from cartnet.config.shop import ShopConfig

@@ -1,7 +1,5 @@
 """Tests of the query parameters of WooCommerce's API."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from datetime import datetime
 from zoneinfo import ZoneInfo

@@ -1,7 +1,5 @@
 """Recognises the currency that a column title or a price cell names."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

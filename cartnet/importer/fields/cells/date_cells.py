@@ -16,8 +16,6 @@ with a message. Another platform's sale instead gets the shorter period, with a 
 A pre-order keeps only the day.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from datetime import date, datetime, time, timedelta, timezone, tzinfo

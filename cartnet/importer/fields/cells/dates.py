@@ -1,7 +1,5 @@
 """Recognises dates, such as those that spreadsheets make of prices and SKUs."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

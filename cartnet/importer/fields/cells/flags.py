@@ -1,7 +1,5 @@
 """The words for yes and no, in many languages."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from functools import lru_cache

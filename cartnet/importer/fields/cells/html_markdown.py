@@ -3,8 +3,6 @@
 The dialect is that of :mod:`cartnet.shop.pages.markdown`.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Converts HTML to the plain text that a browser would show."""
 
-from __future__ import annotations
-
 import re
 from abc import ABC, abstractmethod
 from functools import lru_cache

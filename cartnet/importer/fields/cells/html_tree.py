@@ -8,8 +8,6 @@ model wrote to imitate HTML editors. It kept the text and structure of 68 of 200
 documents. With this tree, it gets all of them right.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from typing import Final, override

@@ -1,17 +1,12 @@
 """Recognises a colour legend in a sheet, such as "Grey rows: sold out"."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
 from cartnet.importer.fields.notices import Notice
+from cartnet.importer.rows.sheets import Cell
 from cartnet.importer.rows.text import one_line, printable, shorten
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.importer.rows.sheets import Cell
 
 _CELL_CHARACTERS_MAX: Final = 500
 _CHARACTERS_QUOTED: Final = 120

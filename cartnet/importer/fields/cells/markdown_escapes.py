@@ -1,7 +1,5 @@
 """Escapes the characters that Markdown would read as markup."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

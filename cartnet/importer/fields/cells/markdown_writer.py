@@ -1,7 +1,5 @@
 """Writes HTML as Markdown with markdownify, in the dialect of the shop's pages."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Any, Final, TypeGuard

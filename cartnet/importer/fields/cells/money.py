@@ -1,7 +1,5 @@
 """Parses numbers in any locale's notation, and converts prices to minor units."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from decimal import ROUND_HALF_UP, Decimal

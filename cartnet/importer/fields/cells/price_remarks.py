@@ -1,7 +1,5 @@
 """Separates a price from the words that suppliers add, as in "from 5.00 / kg"."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final, NamedTuple

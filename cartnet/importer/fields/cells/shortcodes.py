@@ -4,8 +4,6 @@ WordPress replaces a shortcode with layout, a button or a video, so its shoppers
 see one. Only its plugins know all the names, so a shortcode is recognised by its form.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

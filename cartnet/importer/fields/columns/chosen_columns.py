@@ -1,7 +1,5 @@
 """Overrides the automatically recognised columns with those that the user chose."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import chain
 from typing import Final

@@ -1,13 +1,12 @@
 """Warns of a price list whose cells contradict the way its columns are read."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
+from collections.abc import Container, Iterator
 from dataclasses import dataclass, field
 from decimal import Decimal
 from itertools import chain, pairwise
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number
@@ -16,17 +15,13 @@ from cartnet.importer.fields.columns.column_names import (
     is_quantity_title,
     normalise_title,
 )
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.title_hints import MONEY_TITLE, rules_out_price
 from cartnet.importer.fields.columns.titles import has_word, title_role
 from cartnet.importer.fields.notices import Notice, abbreviate
 from cartnet.importer.rows.letters import column_letters
+from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Container, Iterator
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.rows.sheets import Row
 
 _CELLS_MAX: Final = 10_000
 """The number of cells at the top of a sheet that are examined."""

@@ -4,8 +4,6 @@ Titles are compared ignoring case, accents, punctuation and spacing. If several 
 could fill the same role, the one whose title is listed first wins.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Container

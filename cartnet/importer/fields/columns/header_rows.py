@@ -1,20 +1,14 @@
 """Finds the row of a sheet that holds the titles of its columns."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING
+from collections.abc import Mapping, Sequence
 
 from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX
+from cartnet.importer.fields.columns.column_names import Field
 from cartnet.importer.fields.columns.headers import Header, parse_header
 from cartnet.importer.fields.columns.known_platforms import PRODUCT_FEED
 from cartnet.importer.fields.columns.titles import filled_cells, is_number
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.importer.fields.columns.column_names import Field
-    from cartnet.importer.rows.sheets import Row, Sheet
+from cartnet.importer.rows.sheets import Row, Sheet
 
 
 class HeaderFinder:

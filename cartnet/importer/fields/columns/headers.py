@@ -1,7 +1,5 @@
 """Decides what each column under a header row means (its role)."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Container, Mapping, Sequence

@@ -4,8 +4,6 @@
 the default role for its title from ``column_names.py``.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

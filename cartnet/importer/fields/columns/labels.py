@@ -25,17 +25,13 @@ address in your old shop, for a redirect. It never replaces an item's handle, be
 supplier's list may have links too.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.columns.column_names import FIELD_OF
 from cartnet.importer.fields.columns.known_platforms import CARTNET, PRICE_LIST
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.platforms import Platform
+from cartnet.importer.fields.columns.platforms import Platform
 
 NAME_LABEL: Final = "name in carts and orders"
 

@@ -1,17 +1,12 @@
 """Recognises a price matrix, such as one with a price for each width and height."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.columns.titles import filled_cells, is_number
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.importer.rows.sheets import Row
+from cartnet.importer.rows.sheets import Row
 
 _COLUMNS_MIN: Final = 4
 _ROWS_MIN: Final = 2

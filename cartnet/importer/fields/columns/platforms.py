@@ -1,7 +1,5 @@
 """The types with which ``known_platforms.py`` describes each platform's exports."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple

@@ -1,7 +1,5 @@
 """Words that hint at the meaning of a column title that is not recognised."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,18 +1,14 @@
 """Reads the titles of columns from a header of one or two rows."""
 
-from __future__ import annotations
-
 import re
 from itertools import zip_longest
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.columns.column_names import role_of
+from cartnet.importer.rows.sheets import Cell, Row
 from cartnet.importer.rows.text import one_line
-
-if TYPE_CHECKING:
-    from cartnet.importer.rows.sheets import Cell, Row
 
 IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
 """The column roles that identify a row's item. A header must have one of them."""

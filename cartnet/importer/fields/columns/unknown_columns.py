@@ -1,12 +1,12 @@
 """Warns of ignored columns that may hold prices, or say which items are for sale."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Container, Iterator
+from typing import Final
 
 from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.title_hints import (
     HARMLESS_TITLE,
     MONEY_TITLE,
@@ -16,13 +16,8 @@ from cartnet.importer.fields.columns.title_hints import (
     VISIBILITY_TITLE,
 )
 from cartnet.importer.fields.notices import Notice, abbreviate
+from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Container, Iterator
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.rows.sheets import Row
 
 _NOTHING: Final = re.compile(r"\W*0*([.,]0+)?\W*|no?|false", re.IGNORECASE)
 _TAX_WORDS: Final = frozenset(("taxable", "reduced-rate", "zero-rate"))

@@ -4,8 +4,6 @@ A complete export has a fixed order of columns, which identifies them in any lan
 An export of selected columns is understood in the languages that are listed here.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence, Set
 from itertools import groupby

@@ -1,16 +1,16 @@
 """Reads amounts of money, and infers their notation and unit from the whole column."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterator
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.currencies import format_amount
 from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.fields.cells.dates import names_month
 from cartnet.importer.fields.cells.money import (
     OtherReading,
+    ParsedNumber,
     parse_number,
     to_minor_units,
 )
@@ -19,19 +19,13 @@ from cartnet.importer.fields.cells.price_remarks import (
     split_remarks,
     without_unknown_text,
 )
+from cartnet.importer.fields.context import Context
 from cartnet.importer.fields.notices import Notice, Sample, abbreviate
-from cartnet.importer.fields.product_rows import as_number
+from cartnet.importer.fields.product_rows import ProductRow, as_number
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.corrections import CorrectedText
+from cartnet.importer.rows.sheets import Cell
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.importer.fields.cells.money import ParsedNumber
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.rows.sheets import Cell
 
 DIGITS_AND_SEPARATORS: Final = "0123456789.,"
 

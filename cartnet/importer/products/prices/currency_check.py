@@ -1,22 +1,17 @@
 """Checks that a file's prices are in the shop's currency."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 
 from cartnet.importer.fields.cells.currencies import can_mean, currency_in
 from cartnet.importer.fields.cells.price_remarks import split_remarks
+from cartnet.importer.fields.context import Context
 from cartnet.importer.fields.notices import Notice, Remark
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.prices.amounts import DIGITS_AND_SEPARATORS
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
 
 _DECLARED_CURRENCY: Final = re.compile(r"\bCurrency=([A-Z]{3})\b", re.IGNORECASE)
 """The way in which eBay names the currency, within the title of its first column."""

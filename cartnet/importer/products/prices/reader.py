@@ -31,13 +31,16 @@ currency. Rows in another currency are errors. To use their amounts unconverted,
 the price column yourself, as in ``--columns 'price=Price USD'``.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.base.currencies import format_amount
+from cartnet.importer.fields.context import Context
 from cartnet.importer.fields.notices import Notice
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.fields.tables import Table
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.prices.amounts import AmountReader
 from cartnet.importer.products.prices.currency_check import CurrencyCheck
 from cartnet.importer.products.prices.sale_dates import parse_sale
@@ -45,14 +48,6 @@ from cartnet.importer.products.prices.sales import Prices, Sales
 from cartnet.importer.products.prices.size_check import SizeCheck
 from cartnet.importer.products.prices.title_check import check_title
 from cartnet.shop.catalogue.details import ScheduledSale
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.fields.tables import Table
-    from cartnet.importer.products.completion import ItemRow
 
 _HIGH_PRICE: Final = 500
 """Prices in cents are mostly above this number, and whole amounts mostly below it."""

@@ -3,11 +3,9 @@
 A time without an offset is in the shop's time zone. A sale includes its last day.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, date, datetime, time, timedelta
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import format_amount
@@ -19,13 +17,11 @@ from cartnet.importer.fields.cells.date_cells import (
 )
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number, to_minor_units
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.catalogue.details import LAST_SALE_TIME, ScheduledSale
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
 
 _SALE_CELL: Final = re.compile(r"([\d.,]+)(?: from (.+?))?(?: until (.+))?")
 _UNKNOWN: Final = "?"

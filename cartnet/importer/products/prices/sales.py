@@ -4,24 +4,20 @@ A sale with an end or a future start becomes the item's own scheduled sale. Any 
 sale becomes its price, with the regular price as the compare-at price.
 """
 
-from __future__ import annotations
-
 from decimal import ROUND_HALF_UP, Decimal
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.base.currencies import format_amount
 from cartnet.base.limits import PRICE_MAX
 from cartnet.importer.fields.cells.currencies import currency_in
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.products.errors import InvalidCell
+from cartnet.importer.products.prices.amounts import AmountReader
 from cartnet.importer.products.prices.currency_check import currency_of
 from cartnet.importer.products.prices.sale_dates import Period, read_period
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.catalogue.details import ScheduledSale
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.prices.amounts import AmountReader
 
 _SALE_ROLES: Final = ("compare_at_price", "sale_price", "discount", "discount percent")
 _PERIOD_ROLES: Final = ("sale start", "sale end", "on sale")

@@ -1,21 +1,15 @@
 """Warns of prices that are suspiciously small beside the others in their list."""
 
-from __future__ import annotations
-
 from collections import Counter
+from collections.abc import Iterator
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from cartnet.importer.fields.context import Context
 from cartnet.importer.fields.notices import Notice
-from cartnet.importer.fields.product_rows import StoredNumber
+from cartnet.importer.fields.product_rows import ProductRow, StoredNumber
+from cartnet.importer.rows.sheets import Sheet
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.rows.sheets import Sheet
 
 _FEW_THOUSANDS: Final = 50
 """Prices below this limit may be thousands that a spreadsheet has misread.

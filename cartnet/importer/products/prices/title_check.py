@@ -1,20 +1,15 @@
 """Warns of prices that may be without tax, or not what customers pay for one item."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable, Iterator
+from typing import Final
 
 from cartnet.importer.fields.cells.price_remarks import is_per_measure
 from cartnet.importer.fields.columns.column_names import normalise_title
+from cartnet.importer.fields.context import Context
 from cartnet.importer.fields.notices import Notice
+from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.rows.sheets import Row
 
 _WITHOUT_TAX: Final = re.compile(
     r"\b(ex|ex[ck]l|excluding|plus|without|zzgl|ohne|hors|sin|s|mas|no incluyen?|senza"

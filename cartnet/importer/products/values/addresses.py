@@ -1,20 +1,14 @@
 """Reads the handle by which a product's address in the old shop redirects to it."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
 from urllib.parse import quote, unquote
+lazy from sqlite3 import Connection
 
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.scratch import DiskMap
 from cartnet.shop.api.field_types import ItemName, is_valid
 from cartnet.shop.redirects.listings import product_slug
 from cartnet.shop.redirects.paths import path_of
-
-if TYPE_CHECKING:
-    from sqlite3 import Connection
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.products.completion import ItemRow
 
 
 def read_handle(item: ItemRow, header: Header) -> str:

@@ -1,25 +1,19 @@
 """Reads the attributes that make no variants, such as a wine's region or allergens."""
 
-from __future__ import annotations
-
 import csv
 import re
+from collections.abc import Iterator
 from functools import partial
-from typing import TYPE_CHECKING
 
 import msgspec
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line, plain_text
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.options import option_value, platform_options
 from cartnet.importer.rows.text import one_line
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
 
 
 def read_attributes(item: ItemRow, header: Header) -> str:

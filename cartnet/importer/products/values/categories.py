@@ -4,11 +4,10 @@ WooCommerce's further categories replace the item's, and those of other platform
 added to them. A platform's categories that are only numbers are left out.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.categories import (
     CATEGORY_SEPARATOR,
@@ -17,21 +16,16 @@ from cartnet.base.categories import (
 )
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
 from cartnet.importer.fields.cells.html_text import plain_line
-from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.columns.platforms import Categories
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import Note, ProductRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import one_line, shorten
 from cartnet.shop.catalogue.details import (
     EXTRA_CATEGORIES_BYTES_MAX,
     EXTRA_CATEGORIES_MAX,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.columns.platforms import Categories
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
 
 _CELL_CHARACTERS_MAX: Final = 2_000
 _LIMITS: Final = (

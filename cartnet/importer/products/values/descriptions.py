@@ -20,10 +20,8 @@ BigCommerce, attributes that make no variants follow as lines such as
   added.
 """
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.limits import (
     DESCRIPTION_CHARACTERS_MAX,
@@ -34,13 +32,11 @@ from cartnet.importer.fields.cells.html_markdown import to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.importer.fields.cells.markdown_escapes import escape_text
 from cartnet.importer.fields.cells.shortcodes import without_shortcodes
+from cartnet.importer.fields.context import Context
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.values.attributes import read_attributes
 from cartnet.importer.rows.text import quoted, shorten
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.products.completion import ItemRow
 
 _STRUCK_OUT: Final = re.compile(r"</(del|s|strike)>", re.IGNORECASE)
 

@@ -1,17 +1,12 @@
 """Reads the column ``filter_values``, with an entry such as ``Colour:Red`` per line."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING
 
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import one_line
 from cartnet.shop.catalogue.details import FILTER_VALUES_BYTES_MAX
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
 
 
 def read_filter_values(row: ProductRow, header: Header) -> tuple[str, ...] | None:

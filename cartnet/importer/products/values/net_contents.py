@@ -3,17 +3,13 @@
 The product form has the same rule, in ``net_content_offer.js``.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from cartnet.importer.products.values.packaging import parse_content
 from cartnet.shop.api.field_types import NetContent, is_valid
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
 
 _AMOUNT: Final = re.compile(
     r"([1-9][0-9]{0,2} ?[x×] ?)?(0|[1-9][0-9]{0,4})(?:[.,]([0-9]{1,3}))?"

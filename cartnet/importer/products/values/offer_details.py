@@ -1,11 +1,9 @@
 """Reads an item's opening, pre-order date, text field and place among the variants."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 from zoneinfo import ZoneInfo
 
 import msgspec
@@ -18,6 +16,9 @@ from cartnet.importer.fields.cells.date_cells import (
 )
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.products.edits import is_exported_date
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import parse_options
@@ -30,11 +31,6 @@ from cartnet.shop.catalogue.details import (
     TextField,
     check_choices,
 )
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
 
 _PLACEHOLDER: Final = re.compile(r"[-–—./]+|none|null|n/?a", re.IGNORECASE)
 

@@ -4,21 +4,17 @@ A product can be sold without these fields, so an invalid cell is ignored and do
 make its row invalid.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.cells.money import parse_number
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
 from cartnet.importer.rows.text import SCIENTIFIC_ID
 from cartnet.shop.api.field_types import Gtin, NetContent, is_valid
 from cartnet.shop.catalogue import gtin
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
 
 _AROUND_DIGITS: Final = re.compile(r"[\s'’\"=-]|[.,]0{1,2}\Z")
 """Matches the characters to remove from a GTIN.

@@ -1,17 +1,13 @@
 """Reads the addresses of an item's pictures."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 from urllib.parse import quote
 
 from cartnet.base.limits import ITEM_PICTURES_MAX, PICTURE_CHARACTERS_MAX
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.products.completion import ItemRow
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.products.completion import ItemRow
 
 _URL: Final = re.compile(r"https?://[^\s,;|]+(?:[,;](?!\s|http)[^\s,;|]+)*", re.I)
 _UPLOADED: Final = re.compile(r"[0-9a-f]{32}\.[a-z]+")

@@ -23,15 +23,16 @@ So is a text in which an empty placeholder would leave a gap, as in ``Pipe by .`
 The preview counts those products, and names the first few.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache, partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.excerpts import shorten_at_word
 from cartnet.importer.fields.cells.html_text import plain_line, plain_text
 from cartnet.importer.fields.cells.shortcodes import without_shortcodes
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.context import Context
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.values.categories import main_levels
 from cartnet.importer.products.values.seo_templates import (
     EmptyPlaceholder,
@@ -43,11 +44,6 @@ from cartnet.shop.catalogue.details import (
     SEO_DESCRIPTION_CHARACTERS_MAX,
     SEO_TITLE_CHARACTERS_MAX,
 )
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.products.completion import ItemRow
 
 _TEXTS: Final = (
     ("seo_title", "SEO titles", SEO_TITLE_CHARACTERS_MAX),

@@ -3,8 +3,6 @@
 Yoast writes a placeholder as ``%%title%%``, and Rank Math as ``%title%``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final

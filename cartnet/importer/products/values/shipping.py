@@ -1,27 +1,22 @@
 """Reads an item's weight, shipping class and lead time, and whether it is shipped."""
 
-from __future__ import annotations
-
 import html
 import re
 import unicodedata
 from decimal import Decimal
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number
+from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.known_platforms import ETSY
-from cartnet.importer.fields.product_rows import Note
+from cartnet.importer.fields.context import Context, WeightUnit
+from cartnet.importer.fields.product_rows import Note, ProductRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import one_line, quoted
 from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.field_types import WEIGHT_GRAMS_MAX, Weight
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.context import Context, WeightUnit
-    from cartnet.importer.fields.product_rows import ProductRow
 
 _GRAMS: Final[dict[WeightUnit, Decimal]] = {
     "g": Decimal(1),

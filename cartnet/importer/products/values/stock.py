@@ -1,24 +1,19 @@
 """Reads an item's stock, and decides whether it is tracked."""
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number, without_float_error
-from cartnet.importer.fields.product_rows import Note, as_number
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import Note, ProductRow, as_number
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.errors import InvalidCell
+from cartnet.importer.rows.sheets import Cell
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
-    from cartnet.importer.rows.sheets import Cell
 
 _AVAILABLE: Final = frozenset(
     "instock unlimited infinite ∞ availablefororder limitedavailability unbegrenzt"

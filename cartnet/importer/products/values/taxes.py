@@ -13,22 +13,18 @@ A platform's export may mark a product as untaxed, or give it a tax class.
 - A cell that is empty, or says ``taxable`` or ``TRUE``, changes nothing.
 """
 
-from __future__ import annotations
-
 import re
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.columns.column_names import normalise_title
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.rows.text import quoted
 from cartnet.shop.api.field_types import Tax, TaxClassOrEmpty, is_valid
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
 
 _UNTAXED: Final = ("none", "shipping", "no tax")
 """The statuses of untaxed goods. WooCommerce's "shipping" taxes only their delivery."""

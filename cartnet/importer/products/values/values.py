@@ -1,8 +1,6 @@
 """Converts a row to an item's fields, and validates them."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
@@ -14,6 +12,10 @@ from cartnet.base.limits import (
 )
 from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.html_text import plain_line
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.context import Context
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.products.options import chosen_options, parse_options
 from cartnet.importer.products.values.addresses import read_handle
@@ -43,12 +45,6 @@ from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.catalogue.calls import StagedItemArgs
 from cartnet.shop.catalogue.commands import StagedItem
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.context import Context
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
 
 _CLEARABLE_FIELDS: Final = frozenset(
     (

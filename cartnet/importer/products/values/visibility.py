@@ -1,17 +1,13 @@
 """Decides whether an item is hidden, from its row and its parents' rows."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.fields.product_rows import ProductRow
+from cartnet.importer.products.completion import ItemRow
 from cartnet.importer.products.errors import InvalidCell
 from cartnet.importer.rows.text import quoted
-
-if TYPE_CHECKING:
-    from cartnet.importer.fields.columns.headers import Header
-    from cartnet.importer.fields.product_rows import ProductRow
-    from cartnet.importer.products.completion import ItemRow
 
 _SHOWN: Final = frozenset(("published", "publish", "visible", "enabled", "sichtbar"))
 _NOT_SHOWN: Final = frozenset(

@@ -1,21 +1,15 @@
 """The interface of a store of objects, and its implementation for a folder."""
 
-from __future__ import annotations
-
 import os
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import NamedTemporaryFile
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
-from cartnet.config.backups import VARIABLES
+from cartnet.config.backups import VARIABLES, Offsite
 from cartnet.ops.errors import ToolError
 from cartnet.replication.storage.folders import sync_folder
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Sequence
-
-    from cartnet.config.backups import Offsite
 
 
 class BucketError(ToolError):

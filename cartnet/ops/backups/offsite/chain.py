@@ -3,38 +3,30 @@
 A chain is a full backup (the base), followed by batches of log entries (the rounds).
 """
 
-from __future__ import annotations
-
 import math
+from collections.abc import Callable, Iterable
 from functools import partial
 from tempfile import SpooledTemporaryFile
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.disk_room import DiskRoom, NoRoom
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, gather, pause
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.archive import BackupWriter, archive_in, mentioned_pictures
 from cartnet.ops.backups.guarded_file import GuardedFile
 from cartnet.ops.backups.offsite import layout
-from cartnet.ops.backups.offsite.bucket import BucketError
-from cartnet.ops.backups.offsite.encryption import SALT_BYTES
-from cartnet.ops.backups.offsite.layout import BaseContents, Origin
+from cartnet.ops.backups.offsite.bucket import Bucket, BucketError
+from cartnet.ops.backups.offsite.encryption import SALT_BYTES, Cipher
+from cartnet.ops.backups.offsite.layout import BaseContents, Origin, Round
 from cartnet.ops.backups.offsite.log_reader import ChainBroken
+from cartnet.ops.backups.offsite.source import Source
 from cartnet.ops.errors import ToolError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.offsite.bucket import Bucket
-    from cartnet.ops.backups.offsite.encryption import Cipher
-    from cartnet.ops.backups.offsite.layout import Round
-    from cartnet.ops.backups.offsite.source import Source
 
 BASE_PART_BYTES: Final = 2 * 1024 * 1024
 """A full backup is uploaded to the bucket in parts of this size."""

@@ -5,20 +5,24 @@ prints its progress as lines of JSON. It uploads at once when it reads a line fr
 standard input, and ends when that is closed.
 """
 
-from __future__ import annotations
-
 import os
 import sys
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from importlib.util import find_spec
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 import msgspec
 from msgspec.structs import replace
 from twisted.internet.error import ProcessExitedAlready
+from twisted.internet.interfaces import IDelayedCall
 from twisted.internet.protocol import ProcessProtocol
+from twisted.logger import Logger
+from twisted.python.failure import Failure
 
+from cartnet.base.environment import Environment
 from cartnet.base.timeouts import Backoff
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.offsite.bucket import missing_library, require_settings
 from cartnet.ops.backups.offsite.lost_chains import StartIndexes
 from cartnet.ops.backups.offsite.progress import UploadProgress
@@ -26,17 +30,7 @@ from cartnet.ops.backups.offsite.start_indexes import StartIndexJob
 from cartnet.ops.errors import ToolError
 from cartnet.replication.replica.status import OffsiteStatus
 from cartnet.replication.storage.owner import StartError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
-    from twisted.internet.interfaces import IDelayedCall
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.shop.jobs.context import JobContext
+from cartnet.shop.jobs.context import JobContext
 
 UPLOADER_RESTART_SECONDS_MAX: Final = 60.0
 """The longest pause before an uploader that has crashed is started again."""

@@ -6,8 +6,6 @@ derives a key for this object alone. The header and the object's name are authen
 so an object cannot be changed, shortened or renamed unnoticed.
 """
 
-from __future__ import annotations
-
 import hmac
 import zlib
 from typing import Final

@@ -4,8 +4,6 @@ The requests run in a child process. It can be killed when the bucket hangs, and
 keeps the S3 library out of the server.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor

@@ -14,15 +14,11 @@ SHOP is the inventory's group id, which changes with a restore. CHAIN is a seque
 number and a random suffix.
 """
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
 import msgspec
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
 
 SHOP: Final = re.compile(r"[0-9a-f]{16}(_[0-9a-f]{16})?")
 CHAIN: Final = re.compile(r"[0-9]{8}-[0-9a-f]{8}")

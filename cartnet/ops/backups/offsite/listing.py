@@ -3,25 +3,19 @@
 A chain is a full backup (the base), followed by batches of log entries (the rounds).
 """
 
-from __future__ import annotations
-
 import math
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from cartnet.ops.backups.offsite import layout
-from cartnet.ops.backups.offsite.encryption import UnreadableObject, WrongKey
+from cartnet.ops.backups.offsite.bucket import Bucket
+from cartnet.ops.backups.offsite.encryption import Cipher, UnreadableObject, WrongKey
 from cartnet.ops.backups.offsite.layout import BaseContents, Origin, Round
 from cartnet.ops.errors import ToolError
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from cartnet.ops.backups.offsite.bucket import Bucket
-    from cartnet.ops.backups.offsite.encryption import Cipher
 
 OVERLAP_SECONDS_MAX: Final = 300
 """The longest that a backup chain may still be written to after a newer chain is

@@ -5,38 +5,31 @@ index. A full backup copies the groups in the same order, and a restore relies o
 order.
 """
 
-from __future__ import annotations
-
 import math
+from collections.abc import Awaitable, Callable, Collection, Iterable
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
 from cartnet.ops.backups.completeness import needed_shards
+from cartnet.ops.backups.format import GroupPart
 from cartnet.ops.backups.offsite.layout import Round, Segment
-from cartnet.ops.backups.running_shop import fetch_shard_map
+from cartnet.ops.backups.running_shop import RunningShop, fetch_shard_map
 from cartnet.ops.errors import ToolError
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.topology import describe_group
 from cartnet.replication.replica.log_source import LOG_HOLD_SECONDS
 from cartnet.replication.rpc.responses import LogPart
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.shop.api.calls import HOLD_LOG, READ_LOG
 from cartnet.shop.api.sender import send, send_raw
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Collection, Iterable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.ops.backups.format import GroupPart
-    from cartnet.ops.backups.running_shop import RunningShop
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.shards.tables import ShardRow
+from cartnet.shop.shards.tables import ShardRow
 
 ROUND_BYTES: Final = 8 * 1024 * 1024
 """An upload with more bytes of log entries than this is split into several objects."""

@@ -8,20 +8,15 @@ has lost writes, which no crash or election can cause. Groups are matched by the
 so a shop that was restored, or a group that started empty, is not compared.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Iterable, Mapping
+from typing import Final
 
 import msgspec
 
 from cartnet.ops.backups.offsite import layout
+from cartnet.ops.backups.offsite.bucket import Bucket
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping
-
-    from cartnet.ops.backups.offsite.bucket import Bucket
-    from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.backups.offsite.listing import BucketReader
 
 type RoundCounter = Callable[[Bucket, str], int]
 

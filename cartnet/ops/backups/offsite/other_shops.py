@@ -3,18 +3,12 @@
 These are only warnings, because a restored shop may be somebody's drill.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING
 
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
-from cartnet.ops.backups.offsite.listing import format_time
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.backups.offsite.listing import BucketReader, format_time
 
 
 def find_warning(

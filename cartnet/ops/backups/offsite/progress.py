@@ -1,7 +1,5 @@
 """The off-site backup uploader's progress reports to the server that runs it."""
 
-from __future__ import annotations
-
 import msgspec
 
 

@@ -4,17 +4,11 @@ A chain is a full backup and the log entries that follow it. Pictures and other 
 backups are never deleted.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
+from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.backups.offsite.lost_chains import list_lost
-
-if TYPE_CHECKING:
-    from cartnet.ops.backups.offsite.listing import BucketReader
 
 
 def prune(reader: BucketReader, current: str, days: int) -> None:

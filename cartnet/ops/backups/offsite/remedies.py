@@ -1,18 +1,13 @@
 """The messages that tell an operator what to do about an old copy of the data."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from shlex import quote
 from sysconfig import get_path
-from typing import TYPE_CHECKING
 
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.offsite.listing import format_time
 from cartnet.ops.replica_files import is_whole_shop_here
-
-if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration
 
 
 def describe_closed_shop(configuration: Configuration, time: int, address: str) -> str:

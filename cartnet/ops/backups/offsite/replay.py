@@ -4,24 +4,31 @@ It loads the chain's full backup (the base), and then applies the batches of log
 that were uploaded later (the rounds).
 """
 
-from __future__ import annotations
-
 import importlib
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from pathlib import Path
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base import versions
-from cartnet.ops.backups.archive import NEWER_SHOP_WARNING, open_backup
+from cartnet.ops.backups.archive import (
+    NEWER_SHOP_WARNING,
+    BackupReader,
+    BackupWriter,
+    open_backup,
+)
+from cartnet.ops.backups.format import GroupPart
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import UnreadableObject
-from cartnet.ops.backups.offsite.listing import format_time
+from cartnet.ops.backups.offsite.layout import Round, Segment
+from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain, format_time
 from cartnet.ops.errors import ToolError
-from cartnet.ops.output import count
+from cartnet.ops.output import Progress, count
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import TimestampedCommand
@@ -31,16 +38,6 @@ from cartnet.replication.raft.messages import Upgrade, decode_group_command
 from cartnet.replication.storage import apply, digest, schema, table_scan
 from cartnet.replication.storage.database import choose_library
 from cartnet.shop.assembly.machines import machine_for
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-    from pathlib import Path
-
-    from cartnet.ops.backups.archive import BackupReader, BackupWriter
-    from cartnet.ops.backups.format import GroupPart
-    from cartnet.ops.backups.offsite.layout import Round, Segment
-    from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain
-    from cartnet.ops.output import Progress
 
 _FLUSH_ENTRIES: Final = 4_096
 _BATCH_ROWS: Final = 5_000

@@ -1,27 +1,22 @@
 """A bucket at any provider that speaks S3. It needs the optional library obstore."""
 
-from __future__ import annotations
-
 import html
 import os
 import re
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from datetime import timedelta
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from obstore.exceptions import BaseError
 from obstore.store import S3Store
 
 from cartnet.base.escapes import one_line
+from cartnet.config.backups import Offsite
 from cartnet.config.sections import SECRET_PLACEHOLDER
 from cartnet.ops.backups.offsite.bucket import BucketError, StoredObject
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.config.backups import Offsite
 
 BUCKET_REQUEST_SECONDS_MAX: Final = 120
 """The longest that one request to a bucket may take."""

@@ -6,17 +6,16 @@ cannot show that, because a clone uses the same ones, and elections and jobs add
 them. So the chains are replayed, in a child process, and the sales are compared.
 """
 
-from __future__ import annotations
-
 import importlib
 import os
 import sys
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from itertools import islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
@@ -25,6 +24,7 @@ from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import BucketError
 from cartnet.ops.backups.offsite.encryption import SALT_BYTES
 from cartnet.ops.backups.offsite.end_lookup import ask_child, open_reader
+from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain
 from cartnet.ops.backups.offsite.lost_chains import SECOND_SERVER
 from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.replica_files import copy_live_database
@@ -33,11 +33,6 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply, journal
 from cartnet.replication.storage.database import choose_library
 from cartnet.shop.assembly.machines import machine_for
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
-
-    from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain
 
 _SECONDS_MAX: Final = 900.0
 """The limit is generous, because the shop stays closed unless the replay succeeds."""

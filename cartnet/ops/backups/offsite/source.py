@@ -1,19 +1,13 @@
 """The uploader's interface for reading a shop, and its implementation for replicas."""
 
-from __future__ import annotations
+from collections.abc import Callable
+from typing import Protocol
 
-from typing import TYPE_CHECKING, Protocol
-
+from cartnet.ops.backups.archive import BackupWriter
 from cartnet.ops.backups.offsite.log_reader import LeaderChanged, LogReader, read_log
-from cartnet.ops.backups.running_shop import copy_groups
+from cartnet.ops.backups.running_shop import RunningShop, copy_groups
 from cartnet.ops.errors import ToolError
 from cartnet.shop.pictures.names import BUCKETS
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.ops.backups.archive import BackupWriter
-    from cartnet.ops.backups.running_shop import RunningShop
 
 
 class Source(Protocol):

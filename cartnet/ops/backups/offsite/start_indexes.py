@@ -5,10 +5,9 @@ indexes are read at once, and stored in the inventory, where they outlast a rest
 another election during an outage of the bucket.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 import msgspec
 
@@ -16,16 +15,12 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, gather_pair, pause
 from cartnet.ops.backups.offsite.log_reader import READ_LOG_SECONDS_MAX, read_log
 from cartnet.ops.backups.offsite.lost_chains import StartIndexes
+from cartnet.replication.client.interfaces import Client
+from cartnet.replication.rpc.responses import LogPart
 from cartnet.shop.jobs.base import POLL_SECONDS, QueueJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.alert_rules import alarm_state
 from cartnet.shop.notifications.commands import SaveAlarm
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.replication.rpc.responses import LogPart
-    from cartnet.shop.jobs.context import JobContext
 
 _ALARM: Final = "start_indexes"
 """The indexes are stored as the state of the alarm about lost writes."""

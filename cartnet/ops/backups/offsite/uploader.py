@@ -8,23 +8,25 @@ while the new chain catches up and is completed. The newest complete chain there
 every write that the earlier ones have.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred, DeferredLock, FirstError, gatherResults
 from twisted.internet.task import LoopingCall
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, pause
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.offsite import layout
-from cartnet.ops.backups.offsite.bucket import BucketError
+from cartnet.ops.backups.offsite.bucket import Bucket, BucketError
 from cartnet.ops.backups.offsite.chain import Chain, RetryingBucket
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.listing import BucketReader
 from cartnet.ops.backups.offsite.log_reader import ChainBroken
 from cartnet.ops.backups.offsite.lost_chains import (
+    StartIndexes,
     choose_address,
     find_newest_end,
     is_of_second_server,
@@ -38,16 +40,8 @@ from cartnet.ops.backups.offsite.remedies import (
     describe_open_shop,
     describe_second_server,
 )
+from cartnet.ops.backups.offsite.source import Source
 from cartnet.ops.errors import ToolError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.offsite.bucket import Bucket
-    from cartnet.ops.backups.offsite.lost_chains import StartIndexes
-    from cartnet.ops.backups.offsite.source import Source
 
 CHAIN_RETRY_SECONDS_MAX: Final = 300.0
 """The longest pause before a new full backup is uploaded after repeated failures."""

@@ -4,20 +4,24 @@ A replica's port accepts both TLS and plain connections, and tells them apart by
 first byte. A cluster can therefore switch to TLS one process at a time.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, cast, override
 
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from OpenSSL import SSL
 from OpenSSL.crypto import X509
+from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import (
     IHandshakeListener,
     IOpenSSLClientConnectionCreator,
     IOpenSSLServerConnectionCreator,
+    IProtocolFactory,
+    IReactorTime,
     IStreamClientEndpoint,
+    IStreamServerEndpoint,
 )
 from twisted.internet.ssl import CertificateOptions, TLSVersion
 from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
@@ -25,6 +29,9 @@ from twisted.protocols.tls import BufferingTLSTransport, TLSMemoryBIOFactory
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
+from cartnet.base.environment import Network, ServerTls
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.tls_settings import TlsSettings
 from cartnet.replication.rpc.handshake import HandshakeError
 from cartnet.replication.rpc.tls.negotiation import (
     CertificateRejected,
@@ -33,21 +40,6 @@ from cartnet.replication.rpc.tls.negotiation import (
     verify_peers,
 )
 from cartnet.replication.rpc.tls.pem import contents, for_replica, read_certificates
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-    from pathlib import Path
-
-    from twisted.internet.defer import Deferred
-    from twisted.internet.interfaces import (
-        IProtocolFactory,
-        IReactorTime,
-        IStreamServerEndpoint,
-    )
-
-    from cartnet.base.environment import Network, ServerTls
-    from cartnet.replication.cluster.membership_view import MembershipView
-    from cartnet.replication.cluster.tls_settings import TlsSettings
 
 TLS_RETRY_SECONDS: Final = 30.0
 """With ``tls = offered``, a peer that does not support TLS is dialled in plain text for

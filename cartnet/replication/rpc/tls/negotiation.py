@@ -1,21 +1,15 @@
 """The TLS handshake: protocol negotiation, verification and error messages."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from OpenSSL import SSL
-from OpenSSL.crypto import X509StoreFlags
+from OpenSSL.crypto import X509, X509StoreFlags
 from twisted.internet.interfaces import IProtocolNegotiationFactory
 
 from cartnet.base.escapes import one_line
 from cartnet.replication.rpc.tls.peer_identity import dns_names
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from OpenSSL.crypto import X509
 
 _CODES: Final = SSL.X509VerificationCodes
 _UNKNOWN_ISSUER: Final = (

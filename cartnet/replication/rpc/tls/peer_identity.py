@@ -1,12 +1,9 @@
 """Identifies the remote side of a connection by its TLS certificate."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
-if TYPE_CHECKING:
-    from OpenSSL.crypto import X509
+lazy from OpenSSL.crypto import X509
 
 TLS_FIRST_BYTE: Final = 0x16
 """The first byte of a TLS connection (RFC 8446, 5.1). No JSON line starts with it."""

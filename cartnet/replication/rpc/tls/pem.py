@@ -1,17 +1,12 @@
 """Reads certificates from PEM files, which may hold a chain or several authorities."""
 
-from __future__ import annotations
-
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:
-    from collections.abc import Iterable
+lazy from cryptography.x509 import Certificate
 
-    from cryptography.x509 import Certificate
-
-    from cartnet.replication.cluster.tls_settings import TlsSettings
+from cartnet.replication.cluster.tls_settings import TlsSettings
 
 
 def for_replica(tls: TlsSettings, name: str) -> TlsSettings:

@@ -1,16 +1,17 @@
 """An ``ssl:`` port: sends the whole chain, reloads renewed files, logs failures."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, override
+from typing import Any, override
 
 from twisted.internet.defer import Deferred
 from twisted.internet.endpoints import serverFromString
+from twisted.internet.interfaces import IProtocol, IProtocolFactory
 from twisted.internet.protocol import connectionDone
 from twisted.logger import Logger
 from twisted.protocols.policies import WrappingFactory
 from twisted.protocols.tls import BufferingTLSTransport, TLSMemoryBIOFactory
+from twisted.python.failure import Failure
 
 from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.cluster.endpoint_strings import tls_files
@@ -19,12 +20,6 @@ from cartnet.replication.rpc.tls.negotiation import (
     negotiate_leniently,
 )
 from cartnet.replication.rpc.tls.pem import contents, read_certificates
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IProtocol, IProtocolFactory
-    from twisted.python.failure import Failure
 
 
 class ReloadingTlsFactory(WrappingFactory):

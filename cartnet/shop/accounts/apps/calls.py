@@ -1,7 +1,5 @@
 """API calls and their arguments for app keys."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """Derives the parts of an app key, and its API token."""
 
-from __future__ import annotations
-
 import hmac
 
 

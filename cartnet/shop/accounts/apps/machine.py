@@ -1,7 +1,5 @@
 """The commands and rules that store app keys in the inventory group."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Annotated, Final, Literal, cast
 

@@ -1,7 +1,5 @@
 """API calls for second factors, with their arguments and responses."""
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

@@ -1,7 +1,5 @@
 """Computes TOTP secrets and codes, one-time codes, and the hashes of both kinds."""
 
-from __future__ import annotations
-
 import base64
 import hmac
 import unicodedata

@@ -1,7 +1,5 @@
 """Log commands for second factors."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import msgspec

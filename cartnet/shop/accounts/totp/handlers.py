@@ -1,11 +1,11 @@
 """Handles the calls about a second factor, in the group that stores the account."""
 
-from __future__ import annotations
-
 import base64
-from typing import TYPE_CHECKING
 
+from cartnet.replication.objects.commands import Command
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.totp import calls, codes, rules
 from cartnet.shop.accounts.totp.commands import (
     BeginTotp,
@@ -15,14 +15,9 @@ from cartnet.shop.accounts.totp.commands import (
 )
 from cartnet.shop.accounts.totp.machine import NOT_BEGUN
 from cartnet.shop.accounts.totp.tables import OneTimeCodeRow
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.sessions.users import OPERATOR
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.logins import Logins
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
 
 
 class TotpHandlers:

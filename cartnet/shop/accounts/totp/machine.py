@@ -1,7 +1,5 @@
 """The tables and commands that second factors add to the shards and the inventory."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.base import versions

@@ -1,8 +1,6 @@
 """A balancer's routes for setting up and removing a second factor."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 lazy import segno
@@ -11,11 +9,9 @@ from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.routes import args_with_address
 from cartnet.shop.accounts.totp import calls
 from cartnet.shop.accounts.totp.codes import provisioning_uri
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
 
 _ISSUER_CHARACTERS: Final = 32  # A longer name makes the QR code hard to scan.
 

@@ -3,24 +3,20 @@
 Changing the password ends the wait after wrong codes, but resetting it does not.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.base.errors import Code
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.totp.codes import find_step
+from cartnet.shop.accounts.totp.commands import CodeAttempt
 from cartnet.shop.accounts.totp.tables import FactorRow, OneTimeCodeRow, RequirementRow
 from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.sessions.users import is_guest
-
-if TYPE_CHECKING:
-    from cartnet.base.errors import Code
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.accounts.totp.commands import CodeAttempt
 
 FAILURES_BEFORE_NOTICE: Final = 3
 FAILURES_BEFORE_DELAY: Final = 5

@@ -1,7 +1,5 @@
 """The tables of second factors and one-time codes."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

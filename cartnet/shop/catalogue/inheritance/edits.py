@@ -1,25 +1,19 @@
 """The items before and after a command, and the successors of their products."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final, override
+from collections.abc import Container, Iterable, Mapping, Sequence
+from typing import Final, override
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import fields, succession, view
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ID_SEPARATOR
 from cartnet.shop.catalogue.split_ids import STEM_CHARACTERS, id_stem, stem_of_variant
-from cartnet.shop.catalogue.tables import ImportedItemRow
-
-if TYPE_CHECKING:
-    from collections.abc import Container, Iterable, Mapping, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.commands import StagedItem
-    from cartnet.shop.catalogue.succession import Product
-    from cartnet.shop.catalogue.tables import ImportJobRow, ItemRow
+from cartnet.shop.catalogue.succession import Product
+from cartnet.shop.catalogue.tables import ImportedItemRow, ImportJobRow, ItemRow
 
 _LAST_CHARACTER: Final = "\U0010ffff"
 

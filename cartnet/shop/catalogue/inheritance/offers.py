@@ -1,25 +1,20 @@
 """Makes sales, their exclusions and discount codes name a product's successor."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.sale_prices import SALES_BYTES_MAX, DatedSale
+from cartnet.shop.catalogue.succession import Product
 from cartnet.shop.catalogue.tables import CURRENT_SALES, SalesRow
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.discounts.selection import SELECTION_ENTRIES_MAX, Selection
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping, Sequence
-
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.succession import Product
 
 type _Successors = Mapping[Product, Sequence[Product]]
 type _Rewrite = Callable[[Sequence[Selection], _Successors], list[Selection]]

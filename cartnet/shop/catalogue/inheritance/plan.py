@@ -1,33 +1,26 @@
 """Plans what passes on in a bulk edit or an import, and writes it."""
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Generator, Iterable, Sequence
 from contextlib import contextmanager
 from itertools import batched
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.tables import among
+from cartnet.replication.objects.tables import Tables, among
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import succession, view
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.inheritance import offers, values
 from cartnet.shop.catalogue.inheritance.edits import (
+    Edit,
     JobEdit,
     ListedEdit,
     product_named_by,
 )
-from cartnet.shop.catalogue.tables import ImportedItemRow, ItemRow
-
-if TYPE_CHECKING:
-    from collections.abc import Generator, Iterable, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.commands import StagedItem
-    from cartnet.shop.catalogue.inheritance.edits import Edit
-    from cartnet.shop.catalogue.succession import Product
-    from cartnet.shop.catalogue.tables import ImportJobRow
+from cartnet.shop.catalogue.succession import Product
+from cartnet.shop.catalogue.tables import ImportedItemRow, ImportJobRow, ItemRow
 
 
 class Inheritance(NamedTuple):

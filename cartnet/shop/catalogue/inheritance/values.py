@@ -3,21 +3,16 @@
 Imported files often have them only for a product's first variant.
 """
 
-from __future__ import annotations
+from collections.abc import Iterator, Sequence
+from typing import Any, Final
 
-from typing import TYPE_CHECKING, Any, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import succession, view
 from cartnet.shop.catalogue.commands import StagedItem
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.inheritance.edits import Edit
-    from cartnet.shop.catalogue.results import DescribedItem
-    from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.catalogue.inheritance.edits import Edit
+from cartnet.shop.catalogue.results import DescribedItem
+from cartnet.shop.catalogue.tables import ItemRow
 
 _DETAILS: Final = (
     ("handle",),

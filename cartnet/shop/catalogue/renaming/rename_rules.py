@@ -5,9 +5,8 @@ commit as before. That holds for all past times, so no item's history is rewritt
 requires that no item has the new path yet, which the scan establishes.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from collections.abc import Iterator
+from typing import Any, Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -15,6 +14,7 @@ from msgspec.structs import replace
 from cartnet.base import categories
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.field_types import CONTACT_CHARACTERS_MAX
 from cartnet.shop.catalogue import size, view
 from cartnet.shop.catalogue.renaming import renames
@@ -27,16 +27,11 @@ from cartnet.shop.catalogue.tables import (
     SalesRow,
 )
 from cartnet.shop.discounts import rules as discounts
+from cartnet.shop.discounts.selection import Selection
 from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.settings.field_types import SETTING_TEXT_CHARACTERS_MAX
 from cartnet.shop.settings.tables import SettingsRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.discounts.selection import Selection
 
 SCAN_STEP_ROWS: Final = 1_000
 """The number of items that one log entry checks before a category is renamed."""

@@ -1,22 +1,18 @@
 """Applies the renaming of a category to paths and to items' rows."""
 
-from __future__ import annotations
-
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_path
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.details import EXTRA_CATEGORIES_BYTES_MAX
 from cartnet.shop.catalogue.tables import MERGED_REVISION, CatalogueRow, ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
 
 TOO_LONG: Final = stored_rejection(
     "too_large",

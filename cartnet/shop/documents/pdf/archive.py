@@ -1,11 +1,10 @@
 """Combines pages, XML and metadata into a PDF/A-3b file, as Factur-X specifies."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from xml.sax.saxutils import escape
 
 from fpdf import FPDF
@@ -17,11 +16,7 @@ from cartnet.shop.documents.pdf.fonts import FontSet
 from cartnet.shop.documents.pdf.layout import Layout
 from cartnet.shop.documents.pdf.renderer import Rendered
 from cartnet.shop.documents.pdf.xml_nodes import xml_text
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.documents.results import Document
+from cartnet.shop.documents.results import Document
 
 XML_NAME: Final = "factur-x.xml"
 

@@ -3,10 +3,9 @@
 Browsers print the same texts with ``web_console/js/lib/invoice.js``.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Sequence
 from datetime import date
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from cartnet.base.currencies import Currency
 from cartnet.base.i18n import (
@@ -19,15 +18,10 @@ from cartnet.base.i18n import (
     pgettext,
 )
 from cartnet.shop.addresses.countries import format_address
+from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.days import date_at
-from cartnet.shop.documents.results import LEGACY_SERIES, Buyer
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.shop.addresses.model import PostalAddress
-    from cartnet.shop.documents.results import Document, DocumentLine
-    from cartnet.shop.settings.entries import PaymentMethod
+from cartnet.shop.documents.results import LEGACY_SERIES, Buyer, Document, DocumentLine
+from cartnet.shop.settings.entries import PaymentMethod
 
 
 class Row(NamedTuple):

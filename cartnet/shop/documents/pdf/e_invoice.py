@@ -7,14 +7,14 @@ An invoice for an advance payment says so in a note, and keeps the type 380 (com
 invoice).
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Iterator
+from typing import Final, NamedTuple
 from xml.etree.ElementTree import Element, indent, tostring
 
 from cartnet.base.currencies import format_amount
+from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.documents.pdf import content
-from cartnet.shop.documents.pdf.net_amounts import Charge, net_amounts
+from cartnet.shop.documents.pdf.net_amounts import Charge, NetAmounts, net_amounts
 from cartnet.shop.documents.pdf.xml_nodes import (
     compact_vat_id,
     country_node,
@@ -23,14 +23,8 @@ from cartnet.shop.documents.pdf.xml_nodes import (
     party_node,
     seller_node,
 )
+from cartnet.shop.documents.results import Document, DocumentLine, Issuer
 from cartnet.shop.pricing.vat_area import VAT_COUNTRIES, contains_sale
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.addresses.model import PostalAddress
-    from cartnet.shop.documents.pdf.net_amounts import NetAmounts
-    from cartnet.shop.documents.results import Document, DocumentLine, Issuer
 
 _STANDARD: Final = "urn:un:unece:uncefact:data:standard"
 _NAMESPACES: Final = {

@@ -1,7 +1,5 @@
 """Checks that the optional PDF libraries are installed, without importing them."""
 
-from __future__ import annotations
-
 from functools import cache
 from importlib.util import find_spec
 

@@ -6,25 +6,20 @@ slow, so each is loaded only if a character needs it, and is first reduced to th
 document's characters if possible.
 """
 
-from __future__ import annotations
-
 import unicodedata
+from collections.abc import Iterable, Sequence
 from functools import cache
 from io import BytesIO
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
 
 import uharfbuzz
 from fontTools.ttLib import TTFont
 from pymupdf_fonts import myfont
+lazy from fpdf import FPDF
+lazy from fpdf.fonts import TTFFont
 
 from cartnet.shop.documents.pdf.renderer import PdfFailed
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
-
-    from fpdf import FPDF
-    from fpdf.fonts import TTFFont
 
 FAMILY: Final = "noto"
 REPLACEMENT: Final = "\N{REPLACEMENT CHARACTER}"

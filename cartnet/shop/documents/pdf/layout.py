@@ -1,21 +1,14 @@
 """Arranges a document's texts on pages. Lengths are in millimetres."""
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from io import BytesIO
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, cast
+from typing import Final, Literal, NamedTuple, cast
 
 from PIL import Image
+lazy from fpdf import FPDF
 
-from cartnet.shop.documents.pdf.fonts import FAMILY
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from fpdf import FPDF
-
-    from cartnet.shop.documents.pdf.content import Content, Row, Table
-    from cartnet.shop.documents.pdf.fonts import FontSet
+from cartnet.shop.documents.pdf.content import Content, Row, Table
+from cartnet.shop.documents.pdf.fonts import FAMILY, FontSet
 
 _MARGIN: Final = 20.0
 _GAP: Final = 7.0

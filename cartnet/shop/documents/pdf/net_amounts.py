@@ -6,22 +6,16 @@ cent. The stored net amount and tax of each rate are therefore kept, and the net
 is shared out among the lines with that rate.
 """
 
-from __future__ import annotations
-
+from collections.abc import Sequence
 from operator import add, sub
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from cartnet.base.arithmetic import spread, tax_included_in
 from cartnet.base.i18n import _
 from cartnet.shop.documents.pdf.content import adjustment_label
-from cartnet.shop.documents.results import DocumentLine, RateTotal
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.documents.results import Document
+from cartnet.shop.documents.results import Document, DocumentLine, RateTotal
 
 
 class Charge(NamedTuple):

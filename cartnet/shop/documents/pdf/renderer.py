@@ -4,24 +4,19 @@ Rendering runs pure Python code for a tenth of a second, or for seconds if the d
 is long. In a thread, that would delay the replicas that share the process.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Awaitable, Callable, Sequence
 from functools import cache
-from typing import TYPE_CHECKING, Final, NamedTuple
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from twisted.logger import Logger
 
 from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
+from cartnet.base.environment import Environment
 from cartnet.base.translations import install_translations
 from cartnet.base.worker_process import WorkerProcess
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
-    from pathlib import Path
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.documents.results import Document
+from cartnet.shop.documents.results import Document
 
 PDF_SECONDS_MAX: Final = 30
 """The longest that making one PDF file may take."""

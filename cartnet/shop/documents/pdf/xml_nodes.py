@@ -1,16 +1,12 @@
 """Builds the elements of a Cross Industry Invoice for texts, dates and parties."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from xml.etree.ElementTree import Element
 
 from cartnet.shop.addresses.countries import country_codes
-
-if TYPE_CHECKING:
-    from cartnet.shop.addresses.model import PostalAddress
-    from cartnet.shop.documents.results import Issuer
+from cartnet.shop.addresses.model import PostalAddress
+from cartnet.shop.documents.results import Issuer
 
 _RESERVED_CODES: Final = {"AC": "SH", "TA": "SH", "XK": "1A"}
 """The standard's codes for the places that have addresses, but no ISO 3166 code."""

@@ -1,12 +1,10 @@
 """Chooses the title and the opening of a customer's mail, by the order's change."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from cartnet.base.i18n import _
 from cartnet.shop.notifications.mails.delay_mail import delay_notice
-from cartnet.shop.notifications.mails.mail_layout import isolate_bidi
+from cartnet.shop.notifications.mails.mail_layout import Block, isolate_bidi
 from cartnet.shop.notifications.mails.mail_parts import format_time
 from cartnet.shop.notifications.mails.order_parts import (
     Announcement,
@@ -34,13 +32,8 @@ from cartnet.shop.notifications.mails.shipment_mail import shipping_notice
 from cartnet.shop.notifications.mails.swap_mail import swap_notice
 from cartnet.shop.notifications.mails.time_notice import time_notice
 from cartnet.shop.orders.move_to_cart import is_moved_to_cart
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.cache import SettingsCache
 
 
 def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:

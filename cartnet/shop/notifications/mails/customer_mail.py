@@ -1,15 +1,14 @@
 """Assembles the mail that tells a customer about an order's latest change."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from cartnet.base.contact import labelled_values
 from cartnet.base.i18n import _, current_locale, use_language
 from cartnet.base.translations import N_
 from cartnet.shop.notifications.mails.announcements import announce_change
 from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
     MailMessage,
     OwnerText,
     break_links,
@@ -30,14 +29,9 @@ from cartnet.shop.notifications.mails.order_parts import (
 )
 from cartnet.shop.notifications.mails.refund_mails import list_refunds
 from cartnet.shop.notifications.mails.time_notice import time_notice
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.entries import MailTexts
+from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.entries import MailTexts
 
 
 def customer_mail(

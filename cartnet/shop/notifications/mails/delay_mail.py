@@ -4,21 +4,15 @@ US law (16 CFR 435.2(b)) requires such a notice to offer a free way to cancel fo
 and prompt refund, and to say what the customer's silence means.
 """
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from datetime import date
-from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import _, format_date
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.notifications.mails.mail_layout import isolate_bidi
+from cartnet.shop.orders.results import Change, Order
 from cartnet.shop.pricing.tax import home_of
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.orders.results import Change, Order
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 
 def delay_notice(shop: SettingsCache, order: Order) -> Iterator[str]:

@@ -1,16 +1,16 @@
 """The mail that brings a customer an invoice or a credit note."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from cartnet.base.currencies import Currency
 from cartnet.base.i18n import _, format_money, use_language
 from cartnet.shop.documents.pdf.content import explanation_of, payment_terms, title_of
 from cartnet.shop.documents.pdf.renderer import PDF_TYPE, file_stem
+from cartnet.shop.documents.results import Document
 from cartnet.shop.notifications.errors import MailRejected
 from cartnet.shop.notifications.mails.mail_layout import (
     Attachment,
+    Block,
     MailMessage,
     isolate_bidi,
 )
@@ -19,14 +19,8 @@ from cartnet.shop.notifications.mails.mail_parts import (
     greeting,
     shop_link,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.documents.results import Document
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.notifications.results import Recipient
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.notifications.results import Recipient
+from cartnet.shop.settings.cache import SettingsCache
 
 
 def document_mail(

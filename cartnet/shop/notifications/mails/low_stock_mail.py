@@ -1,22 +1,16 @@
 """The owner's daily mail about the items that sales have made run low."""
 
-from __future__ import annotations
+from collections.abc import Sequence
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import low_stock, view
 from cartnet.shop.catalogue.fields import line_name
-from cartnet.shop.notifications.mails.mail_layout import MailMessage, Row, Table
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.machines.daily_notices import DailyNoticeRow
+from cartnet.shop.notifications.mails.mail_layout import Block, MailMessage, Row, Table
 from cartnet.shop.notifications.mails.mail_parts import owner_letterhead, shop_link
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.tables import ItemRow
-    from cartnet.shop.machines.daily_notices import DailyNoticeRow
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 _LISTED_ITEMS: Final = 100
 

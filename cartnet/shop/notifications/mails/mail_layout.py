@@ -1,23 +1,17 @@
 """The content of a mail, and its layout as plain text and as HTML."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from hashlib import sha256
 from textwrap import indent
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from cartnet.shop.notifications.mails import mail_template
+from cartnet.shop.notifications.mails.mail_logo import Logo
 from cartnet.shop.notifications.mails.web_addresses import split_at_addresses
 from cartnet.shop.settings.accent import DEFAULT_ACCENT, palettes
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from cartnet.shop.notifications.mails.mail_logo import Logo
-
 
 _ISOLATED: Final = "\u2068{}\u2069"
 """Wraps text in Unicode bidirectional isolates, so that right-to-left text cannot

@@ -1,25 +1,20 @@
 """Provides the shop's logo as a PNG that mails and PDF files can carry."""
 
-from __future__ import annotations
-
 import struct
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from twisted.internet.defer import Deferred
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.shop.documents.results import Document
 from cartnet.shop.pictures.image_process import ImageProcess, RefusedPicture
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.documents.results import Document
-    from cartnet.shop.pictures.store import PictureStore
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.pictures.store import PictureStore
+from cartnet.shop.settings.cache import SettingsCache
 
 LOGO_WAIT_SECONDS: Final = 5.0
 """The total time that mails wait for a new logo before they are sent without it."""

@@ -1,9 +1,8 @@
 """The letterheads, links and dates that all of the shop's mails share."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from datetime import datetime
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from zoneinfo import ZoneInfo
 
 from cartnet.base.i18n import _, format_datetime, use_language
@@ -13,11 +12,7 @@ from cartnet.shop.notifications.mails.mail_layout import (
     break_links,
     isolate_bidi,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 _GREETED_NAME_LENGTH: Final = 50
 

@@ -4,26 +4,21 @@ A mail only links to its pictures, so sending it never waits for one to be read 
 scaled. Orders store no pictures, so their names come from today's catalogue.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 from math import inf
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.escapes import describe_exception
 from cartnet.shop.api.sender import send
 from cartnet.shop.catalogue.calls import GET_ITEMS
-from cartnet.shop.notifications.mails.mail_layout import Table
+from cartnet.shop.catalogue.results import Item
+from cartnet.shop.jobs.context import JobContext
+from cartnet.shop.notifications.mails.mail_layout import MailMessage, Table
 from cartnet.shop.pictures.names import NAME
 from cartnet.shop.search.calls import FIND_ITEMS, RESULTS_PER_PAGE_MAX
-
-if TYPE_CHECKING:
-    from cartnet.shop.catalogue.results import Item
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
 
 LOOKUP_SECONDS: Final = 0.5
 """A mail is sent without the pictures whose names were not found within this time."""

@@ -1,33 +1,26 @@
 """Previews the owner's text in a mail about a made-up order."""
 
-from __future__ import annotations
-
 from base64 import b64encode
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.base.contact import Contact
 from cartnet.base.i18n import _, use_language
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.notifications import calls
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
-from cartnet.shop.notifications.mails.mail_layout import content_id
+from cartnet.shop.notifications.mails.mail_layout import MailMessage, content_id
+from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
 from cartnet.shop.notifications.results import MailPreview
 from cartnet.shop.orders.results import Change, Order, ShownLine
 from cartnet.shop.pricing.results import ShippingOption
-from cartnet.shop.settings.entries import MailTexts, PaymentMethod
+from cartnet.shop.routing.routes import Routes
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.entries import MailKind, MailTexts, PaymentMethod
+from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.validation import BANK_TRANSFER_DAYS_DEFAULT
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
-    from cartnet.shop.routing.routes import Routes
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.entries import MailKind
-    from cartnet.shop.settings.model import Settings
 
 _CHANGES: Final[dict[MailKind, tuple[str, str]]] = {
     "unpaid": ("unpaid", "unpaid"),

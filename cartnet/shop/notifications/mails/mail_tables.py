@@ -1,20 +1,15 @@
 """Lists the parts of an order's total, and of a refund, for mails."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from datetime import date
 from textwrap import indent
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
+from cartnet.base.currencies import Currency
 from cartnet.base.i18n import _, format_date, format_money, format_percent
 from cartnet.shop.notifications.mails.mail_layout import Row, isolate_bidi
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.base.currencies import Currency
-    from cartnet.shop.orders.results import Order, ShownLine
-    from cartnet.shop.refunds.results import Refund
+from cartnet.shop.orders.results import Order, ShownLine
+from cartnet.shop.refunds.results import Refund
 
 
 class MailContext(NamedTuple):

@@ -1,7 +1,5 @@
 """The template of the mails' HTML, which the owner may have edited."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 from textwrap import shorten

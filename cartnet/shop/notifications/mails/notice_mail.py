@@ -1,7 +1,5 @@
 """The owner's mails about access, payment details, payments, prices and restores."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit

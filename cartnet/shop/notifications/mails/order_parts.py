@@ -1,30 +1,23 @@
 """The parts that several mails about an order share."""
 
-from __future__ import annotations
+from collections.abc import Iterator
+from typing import NamedTuple
 
-from typing import TYPE_CHECKING, NamedTuple
-
+from cartnet.base.currencies import Currency
 from cartnet.base.i18n import _, format_money
 from cartnet.shop.documents.days import date_at
-from cartnet.shop.notifications.mails.mail_layout import Table, isolate_bidi
+from cartnet.shop.documents.results import DocumentSummary
+from cartnet.shop.notifications.mails.mail_layout import Block, Table, isolate_bidi
 from cartnet.shop.notifications.mails.mail_parts import format_time
 from cartnet.shop.notifications.mails.mail_tables import (
     MailContext,
     order_rows,
     unrefunded_lines,
 )
-from cartnet.shop.orders.results import CONFIRMATION_RESENT
+from cartnet.shop.orders.results import CONFIRMATION_RESENT, Order
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.entries import MailKind
 from cartnet.shop.settings.shop_currency import configured_currency
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.base.currencies import Currency
-    from cartnet.shop.documents.results import DocumentSummary
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.entries import MailKind
 
 
 def latest_change(order: Order) -> tuple[str, str]:

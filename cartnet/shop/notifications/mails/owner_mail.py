@@ -1,13 +1,11 @@
 """The mail that tells the shop's owner about a new order or a payment."""
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING
 
 from cartnet.base.contact import labelled_values
 from cartnet.base.i18n import use_language
 from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
     MailMessage,
     break_links,
     isolate_bidi,
@@ -28,12 +26,9 @@ from cartnet.shop.notifications.mails.payment_mails import (
     payment_alert,
     transfer_advice,
 )
+from cartnet.shop.orders.results import Order
 from cartnet.shop.sessions.users import is_guest
-
-if TYPE_CHECKING:
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 
 def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | None:

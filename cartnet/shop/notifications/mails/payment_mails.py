@@ -1,21 +1,16 @@
 """The texts of the owner's mails about disputes, and payments that need her care."""
 
-from __future__ import annotations
-
+from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.shop.notifications.mail_limit import UNPAID_MAILS_PER_HOUR_MAX
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.mails.mail_parts import shop_link
+from cartnet.shop.orders.results import Order
+from cartnet.shop.refunds.results import Dispute
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.own_method import is_own_method
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.refunds.results import Dispute
-    from cartnet.shop.settings.cache import SettingsCache
 
 _DISPUTE_TITLES: Final = {
     "open": "The payment for order %s is disputed",

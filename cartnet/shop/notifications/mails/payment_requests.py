@@ -1,14 +1,15 @@
 """The texts that ask a customer to pay for an order."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from datetime import datetime
 from io import BytesIO
-from typing import TYPE_CHECKING, override
+from typing import override
 from zoneinfo import ZoneInfo
 
 from cartnet.base.i18n import _, format_date, ngettext
+from cartnet.base.stripe_api import PaymentAction
 from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
     Link,
     OwnerText,
     Panel,
@@ -26,17 +27,11 @@ from cartnet.shop.notifications.mails.order_parts import (
     owed_invoice,
 )
 from cartnet.shop.notifications.mails.web_addresses import split_at_addresses
+from cartnet.shop.orders.results import Order
 from cartnet.shop.payments.transfer_qr import transfer_code, transfer_reference
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.entries import MailKind
 from cartnet.shop.settings.own_method import is_own_method
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.base.stripe_api import PaymentAction
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.entries import MailKind
 
 
 class _Instructions(OwnerText):

@@ -1,12 +1,10 @@
 """The texts that tell a customer about a refund or a cancellation."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from itertools import takewhile
-from typing import TYPE_CHECKING
 
 from cartnet.base.i18n import _
-from cartnet.shop.notifications.mails.mail_layout import Table, isolate_bidi
+from cartnet.shop.notifications.mails.mail_layout import Block, Table, isolate_bidi
 from cartnet.shop.notifications.mails.mail_tables import refund_rows
 from cartnet.shop.notifications.mails.order_parts import (
     Announcement,
@@ -14,16 +12,11 @@ from cartnet.shop.notifications.mails.order_parts import (
     order_currency,
     staff_note,
 )
+from cartnet.shop.orders.results import Order
 from cartnet.shop.refunds.disputes import is_disputed_after
 from cartnet.shop.refunds.history import CANCELLATION
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.refunds.results import Refund
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.refunds.results import Refund
+from cartnet.shop.settings.cache import SettingsCache
 
 
 def partial_refund(shop: SettingsCache, order: Order) -> Announcement | None:

@@ -3,12 +3,12 @@
 The links are not stored on disk. A user who gets no mail requests a new link.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from twisted.internet.defer import Deferred
+from twisted.logger import Logger
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.base.limits import DELIVERY_RETRY_SECONDS_MAX, DELIVERY_RETRY_SECONDS_MIN
@@ -16,16 +16,15 @@ from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.shop.addresses.mail_addresses import mailbox_key
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mails.mail_layout import Link, MailMessage, isolate_bidi
+from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
+    Link,
+    MailMessage,
+    isolate_bidi,
+)
 from cartnet.shop.notifications.mails.mail_parts import customer_letterhead
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.notifications.sending.mail import Mailer
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.notifications.sending.mail import Mailer
+from cartnet.shop.settings.cache import SettingsCache
 
 RESET_MAIL_SECONDS_MAX: Final = 1800.0
 """Delivery of a password reset mail is retried for this long."""

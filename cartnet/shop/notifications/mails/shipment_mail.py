@@ -1,24 +1,17 @@
 """The notice that tells a customer about a parcel."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 from urllib.parse import quote
 
 from cartnet.base.i18n import _
-from cartnet.shop.notifications.mails.mail_layout import Link, isolate_bidi
+from cartnet.shop.notifications.mails.mail_layout import Block, Link, isolate_bidi
 from cartnet.shop.notifications.mails.order_parts import Announcement, staff_note
 from cartnet.shop.notifications.mails.payment_requests import amount_due
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.settings.entries import MailKind
-
+from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.entries import MailKind
 
 _WEB_URL: Final = re.compile(r"(?i:https?)://\w.*")
 

@@ -1,17 +1,11 @@
 """The notice that tells a customer which items of an order have been swapped."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from cartnet.base.i18n import _
 from cartnet.shop.notifications.mails.mail_layout import isolate_bidi
 from cartnet.shop.notifications.mails.mail_tables import line_label
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.orders.results import Change
+from cartnet.shop.orders.results import Change
 
 
 def swap_notice(change: Change) -> Iterator[str]:

@@ -3,20 +3,14 @@
 The days come from the order, so a later change of the settings alters no mail.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
 
 from cartnet.base.i18n import _
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.notifications.mails.order_parts import change_time
+from cartnet.shop.orders.results import Order
 from cartnet.shop.pricing.delivery_times import describe_delivery_time
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 
 def time_notice(shop: SettingsCache, order: Order) -> Iterator[str]:

@@ -1,18 +1,16 @@
 """The owner's daily mail about the addresses that have unsubscribed."""
 
-from __future__ import annotations
+from collections.abc import Sequence
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-from cartnet.shop.notifications.mails.mail_layout import MailMessage, isolate_bidi
+from cartnet.shop.machines.daily_notices import DailyNoticeRow
+from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
+    MailMessage,
+    isolate_bidi,
+)
 from cartnet.shop.notifications.mails.mail_parts import owner_letterhead, shop_link
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.shop.machines.daily_notices import DailyNoticeRow
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 _LISTED_ADDRESSES: Final = 200
 

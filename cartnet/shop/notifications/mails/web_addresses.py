@@ -4,14 +4,10 @@ Jinja's ``urlize`` does not fit: it also links e-mail addresses and bare domains
 takes closing quotes and exclamation marks for part of an address.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
+from collections.abc import Iterator
+from typing import Final
 
 _ADDRESS: Final = re.compile(
     r"""

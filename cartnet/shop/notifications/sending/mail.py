@@ -1,35 +1,29 @@
 """Encodes the shop's mails as MIME, and submits them to the configured mail server."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from email.header import Header
 from email.message import EmailMessage
 from email.policy import SMTP
 from email.utils import format_datetime, parseaddr, quote
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from werkzeug.urls import iri_to_uri
 
+from cartnet.base.environment import Environment
+from cartnet.config.notifications import Mail
 from cartnet.shop.addresses.mail_addresses import encode_address
 from cartnet.shop.notifications.errors import MailRejected
-from cartnet.shop.notifications.mails.mail_layout import content_id
+from cartnet.shop.notifications.mails.mail_layout import MailMessage, content_id
+from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
 from cartnet.shop.notifications.mails.mail_template import describe_failure
 from cartnet.shop.notifications.sending.reply_address import (
     find_reply_address,
     takes_replies,
 )
 from cartnet.shop.notifications.sending.smtp import submit
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.notifications import Mail
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.notifications.mails.mail_logo import Logo, LogoCache
-    from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import Order
 
 
 class Mailer:

@@ -1,12 +1,9 @@
 """Explains to a shop's owner why a mail was not sent, and what to do about it."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from cartnet.config.notifications import Mail
+from cartnet.config.notifications import Mail
 
 _PORTS: Final = "Port 587 usually needs tls = starttls, and port 465 needs tls = tls."
 

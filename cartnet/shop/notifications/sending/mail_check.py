@@ -1,13 +1,13 @@
 """Sends a test mail, for the call ``send_test_mail`` and for ``cartnet doctor``."""
 
-from __future__ import annotations
-
 from email.utils import parseaddr
-from typing import TYPE_CHECKING, Final
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as TimedOut
 
+from cartnet.base.environment import Environment
+from cartnet.config.notifications import Mail
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mails.mail_layout import (
     MailMessage,
@@ -22,13 +22,7 @@ from cartnet.shop.notifications.sending.reply_address import (
     find_reply_address,
     takes_replies,
 )
-
-if TYPE_CHECKING:
-    from typing import Any
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.notifications import Mail
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.cache import SettingsCache
 
 TEST_MAIL_SECONDS_MAX: Final = 30
 """A test mail fails if the mail server has not accepted it within this time."""

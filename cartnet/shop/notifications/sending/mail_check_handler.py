@@ -1,24 +1,19 @@
 """Handles ``send_test_mail`` in the inventory's leader, which sends the order mails."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as TimedOut
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import observe
-from cartnet.shop.api.dispatcher import Listener
+from cartnet.shop.api.dispatcher import Dispatcher, Listener
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.throttle import RateLimit, rate_limited
 from cartnet.shop.notifications import calls
 from cartnet.shop.notifications.results import MailCheck
-
-if TYPE_CHECKING:
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.notifications.sending.mail_check import MailChecker
+from cartnet.shop.notifications.sending.mail_check import MailChecker
 
 TEST_MAILS_PER_HOUR_MAX: Final = 10
 """The most test mails that one process sends in an hour, for all staff together."""

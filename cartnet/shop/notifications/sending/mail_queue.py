@@ -15,24 +15,28 @@ A change of leader can repeat up to 26 mails to customers, and as many to the ow
 batch of 10, and 16 slow or delayed ones. A repeated mail keeps its ``Message-ID``.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import asdict, replace
 from twisted.internet.defer import CancelledError, Deferred
+from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS
 from cartnet.base.timeouts import IterativeSemaphore, pause, with_timeout
-from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.addresses.mail_addresses import mailbox_key
+from cartnet.shop.api.call import BoundCall
 from cartnet.shop.documents.calls import READ_DOCUMENT
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications import mail_limit
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.backlog import UNANSWERED
@@ -43,6 +47,7 @@ from cartnet.shop.notifications.commands import (
     RemoveMailFailure,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.mails.mail_pictures import MailPictures
 from cartnet.shop.notifications.mails.order_parts import (
     change_time,
@@ -50,28 +55,15 @@ from cartnet.shop.notifications.mails.order_parts import (
     owed_invoice,
 )
 from cartnet.shop.notifications.mails.payment_mails import add_limit_warning
+from cartnet.shop.notifications.sending.mail import MailSubscriber
 from cartnet.shop.notifications.sending.mail_retries import (
     RETRY_SECONDS_MIN,
     after_failure,
 )
 from cartnet.shop.notifications.tables import UndeliveredMailRow
 from cartnet.shop.orders.calls import GET_ORDER
+from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 from cartnet.shop.orders.results import DELAYED, Order
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine
-
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.call import BoundCall
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.notifications.sending.mail import MailSubscriber
-    from cartnet.shop.orders.feed import FeedEvent, OrderFeed
-
 
 PATIENCE_SECONDS: Final = 10.0
 """If sending a mail takes longer than this, it continues in the background, and the

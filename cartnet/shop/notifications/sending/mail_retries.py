@@ -1,7 +1,5 @@
 """Decides when an undelivered mail is retried, and when it has failed."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.shop.notifications.errors import MailRejected, Undelivered

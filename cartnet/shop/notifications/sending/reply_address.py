@@ -1,7 +1,5 @@
 """Finds the address for customers' replies, if the sender's address takes none."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from email.utils import parseaddr

@@ -1,9 +1,10 @@
 """Submits one mail per SMTP connection (RFC 5321)."""
 
-from __future__ import annotations
+from typing import Any, Final
 
-from typing import TYPE_CHECKING, Any, Final
+from twisted.internet.interfaces import IReactorTime
 
+from cartnet.config.notifications import Mail
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.sending.smtp_client import (
     COMMAND_SECONDS,
@@ -11,11 +12,6 @@ from cartnet.shop.notifications.sending.smtp_client import (
     SmtpClient,
 )
 from cartnet.shop.notifications.sending.smtp_replies import describe_reply, rejection
-
-if TYPE_CHECKING:
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.config.notifications import Mail
 
 MESSAGE_SECONDS: Final = 10 * 60
 """The timeout for DATA with the message (RFC 5321, section 4.5.3.2).

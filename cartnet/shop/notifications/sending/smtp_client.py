@@ -4,36 +4,30 @@ Twisted's own client lacks SMTPUTF8, has one timeout for all commands, and does 
 which command was rejected.
 """
 
-from __future__ import annotations
-
 import base64
 import hmac
 import os
 import smtplib
 import socket
 import ssl
+from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
 from io import BufferedReader
 from queue import SimpleQueue
 from threading import Thread
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as TimedOut
+from twisted.internet.interfaces import IReactorTime
 from twisted.python.failure import Failure
 
 from cartnet.base.escapes import describe_error
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
+from cartnet.config.notifications import Mail
 from cartnet.shop.notifications.errors import Undelivered
 from cartnet.shop.notifications.sending.smtp_replies import SmtpReply
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.config.notifications import Mail
 
 type _Reply = tuple[int, bytes | str]
 type Command = Callable[[], _Reply]

@@ -1,7 +1,5 @@
 """The meaning of an SMTP server's negative replies (RFC 5321, RFC 3463)."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Final, NamedTuple

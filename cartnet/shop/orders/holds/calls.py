@@ -1,7 +1,5 @@
 """The internal calls by which a job keeps a shard's flags up to date."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.rpc.arguments import Arguments

@@ -3,21 +3,16 @@
 A flag covers its order, and that order's successors and exchanges at any depth.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, Literal
+from collections.abc import Iterator, Sequence
+from typing import Final, Literal
 
 import msgspec
 
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import stored
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.tables import IS_UNSHIPPED, OrderRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.replication.objects.tables import Tables
 
 Withdrawal = Literal["unverified", "verified", "manual"]
 """The strongest open statement of withdrawal that names an order.

@@ -1,23 +1,16 @@
 """The kinds of hold. ``docs/developer/extending.md`` has the recipe for a new one."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final, NamedTuple, get_args
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Final, NamedTuple, get_args
 
 from cartnet.base import versions
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import exchanges
 from cartnet.shop.orders.holds import flags, refunded
-from cartnet.shop.orders.results import HoldLevel, ShippingHold
-from cartnet.shop.orders.tables import IS_TEST_PAYMENT, PREORDER_HOLDER
+from cartnet.shop.orders.results import HoldLevel, Order, ShippingHold
+from cartnet.shop.orders.tables import IS_TEST_PAYMENT, PREORDER_HOLDER, OrderRow, Scope
 from cartnet.shop.refunds.disputes import DISPUTED_ORDERS
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.tables import OrderRow, Scope
 
 _LEVELS: Final = get_args(HoldLevel)
 

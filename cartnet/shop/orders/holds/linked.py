@@ -3,10 +3,7 @@
 A command on PostgreSQL does not lock those orders, so no state machine may use this.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.copies import (
     find_additions,
     find_first_order,
@@ -16,9 +13,6 @@ from cartnet.shop.orders.copies import (
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds import disputes
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 
 def find_partners(tables: Tables, order: OrderRow) -> list[OrderRow]:

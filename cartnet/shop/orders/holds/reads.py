@@ -1,12 +1,12 @@
 """Reads the holds of a shard's orders, and builds the SQL that selects by them."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import exchanges
 from cartnet.shop.orders.holds import flags, linked
@@ -16,14 +16,8 @@ from cartnet.shop.orders.holds.kinds import (
     list_enforced_kinds,
 )
 from cartnet.shop.orders.responses import to_response
-from cartnet.shop.orders.tables import ALL_ORDERS
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order, ShippingHold
-    from cartnet.shop.orders.tables import OrderRow, Scope
+from cartnet.shop.orders.results import Order, ShippingHold
+from cartnet.shop.orders.tables import ALL_ORDERS, OrderRow, Scope
 
 _NO_CIRCUMSTANCES: Final = Circumstances()
 

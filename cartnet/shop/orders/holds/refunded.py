@@ -1,21 +1,15 @@
 """Finds the orders whose goods have been refunded."""
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Sequence
+from typing import NamedTuple
 
-from cartnet.shop.orders.tables import IS_UNSHIPPED_WITH_REFUND
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.tables import IS_UNSHIPPED_WITH_REFUND, Scope
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds.history import decode_credit
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.tables import Scope
-    from cartnet.shop.refunds.results import Credit
+from cartnet.shop.refunds.results import Credit
 
 
 class _Purchase(NamedTuple):

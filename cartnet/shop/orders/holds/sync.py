@@ -4,9 +4,7 @@ An ``exchange`` hold begins with a change of another order, and a ``withdrawal``
 statement. Programs learn of both only from the events that this module records.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -24,9 +22,7 @@ from cartnet.shop.orders.holds.reads import find_held_from_outside, find_obstacl
 from cartnet.shop.orders.responses import prefetch
 from cartnet.shop.orders.results import HELD, RELEASED
 from cartnet.shop.orders.tables import OrderRow
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.holds.calls import ListFlagsArgs
+lazy from cartnet.shop.orders.holds.calls import ListFlagsArgs
 
 _ANNOUNCED_KINDS: Final = ("exchange", "withdrawal")
 

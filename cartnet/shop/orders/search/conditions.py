@@ -1,29 +1,23 @@
 """Builds the SQL conditions that select the orders of a search."""
 
-from __future__ import annotations
-
 import re
 from itertools import chain
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
-from cartnet.replication.objects.tables import among, padded
+from cartnet.replication.objects.tables import Tables, among, padded
 from cartnet.shop.orders import contacts, due_dates, exchanges, packing
 from cartnet.shop.orders.contacts import buyer_email, fold_email, fold_term, normalise
 from cartnet.shop.orders.holds.reads import build_held_query
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.search import words
+from cartnet.shop.orders.search.criteria import OrderFilter
+from cartnet.shop.orders.search.slices import Sql
 from cartnet.shop.orders.tables import (
     IS_UNSHIPPED,
     NOT_INDEXED,
     PAYMENT_METHOD,
     SHIPPING_METHOD,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.search.criteria import OrderFilter
-    from cartnet.shop.orders.search.slices import Sql
-
 
 # A payment that is matched by reference keeps its flag only until it has been moved.
 _DUE_PAYMENTS: Final = (

@@ -1,16 +1,12 @@
 """The filters of an order search, and an order's position in its results."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 
 from cartnet.shop.orders import rules as orders
-
-if TYPE_CHECKING:
-    from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.results import Order
 
 _POSITION: Final = re.compile(r"[0-9]{1,15}-[^-]+-[0-9]{1,15}")
 

@@ -1,31 +1,25 @@
 """Searches one shard's orders for staff, newest first."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator, Sequence
 from itertools import chain
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import among
+from cartnet.replication.objects.tables import Tables, among
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.copies import with_additions
 from cartnet.shop.orders.exchanges import has_problem, with_problem
 from cartnet.shop.orders.holds.reads import HoldReader
 from cartnet.shop.orders.responses import prefetch
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search import conditions, slices
 from cartnet.shop.orders.search.conditions import join, sql_conditions
 from cartnet.shop.orders.search.criteria import OrderFilter, OrderPosition
+from cartnet.shop.orders.search.slices import Sql
 from cartnet.shop.orders.tables import NOT_INDEXED, OrderRow
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.search.slices import Sql
 
 _EXCHANGES_PER_SLICE: Final = 20
 

@@ -1,14 +1,9 @@
 """Keeps the progress of searches that ran out of time, so that retries continue."""
 
-from __future__ import annotations
-
+from collections.abc import Hashable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Hashable, Iterator
-
+from typing import Final
 
 _SEARCHES_MAX: Final = 8
 

@@ -1,22 +1,17 @@
 """Runs a search slice by slice, in as many attempts as it needs."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search import conditions, finder
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.search.criteria import OrderFilter
+from cartnet.shop.orders.search.criteria import OrderFilter
 
 COMMIT_SECONDS_MAX: Final = 60
 """On PostgreSQL, an event can commit this long after one with a higher number."""

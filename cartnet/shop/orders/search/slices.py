@@ -5,17 +5,13 @@ A shard runs its reads one after another, so none of them may examine all orders
 
 # ruff: noqa: S608 (the SQL is made of constants)
 
-from __future__ import annotations
+from typing import Any, Final
 
-from typing import TYPE_CHECKING, Any, Final
-
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.contacts import fold_email, fold_term, normalise
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.tables import NOT_INDEXED, NOT_INDEXED_TIME
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 SLICE_ORDERS_MAX: Final = 1000
 """The most orders that one read takes from each source."""

@@ -1,7 +1,5 @@
 """Splits the text of an order search into words, and spells out their umlauts."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final

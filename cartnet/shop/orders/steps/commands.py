@@ -1,7 +1,5 @@
 """The log command that applies an order's step."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.base import versions

@@ -4,8 +4,6 @@ A step must always end, because its target waits for it. It is therefore exempt 
 limit on an order's changes, and is deleted without effect if it no longer applies.
 """
 
-from __future__ import annotations
-
 from typing import Final, assert_never
 
 from msgspec.structs import replace

@@ -4,24 +4,19 @@ These functions only read the other orders, which PostgreSQL has not locked. Eac
 therefore checks its conditions again when it is applied.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterable
+from typing import Final
 
 from cartnet.base.contact import CONTACT_FIELDS
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import contacts
+from cartnet.shop.orders.commands import MarkOrder
+from cartnet.shop.orders.contacts import StoredContact
 from cartnet.shop.orders.copies import find_exchanges, find_listed, find_relatives
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.steps.tables import CopyContact, ReplaceTracking
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.replication.objects.commands import CommandRejected
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.commands import MarkOrder
-    from cartnet.shop.orders.contacts import StoredContact
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow
 
 _POSTAL_FIELDS: Final = ("name", "address", "postal_address")
 

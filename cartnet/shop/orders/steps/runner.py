@@ -1,16 +1,19 @@
 """Proposes the commands that apply orders' steps."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.errors import LeadershipLostError
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import contacts
@@ -22,14 +25,6 @@ from cartnet.shop.orders.steps.commands import CopiedContact, FollowOrder
 from cartnet.shop.orders.steps.machine import is_ready
 from cartnet.shop.orders.steps.tables import FOLLOWING, CopyContact, OrderStepRow
 from cartnet.shop.orders.tables import OrderRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import CommandResult
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.checkout.coordinator import Coordinator
 
 
 class StepRunner:

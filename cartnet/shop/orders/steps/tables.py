@@ -1,9 +1,8 @@
 """The table of the steps that orders have yet to take."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
@@ -11,13 +10,9 @@ from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import stored
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow
 
 FOLLOWING: Final = CommandRejected(
     "unavailable",

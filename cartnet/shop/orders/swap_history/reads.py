@@ -1,23 +1,15 @@
 """Reads an order's swaps, and the lines that it had before them."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
 
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.shop.orders.results import AtCheckout, Swap
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.orders.results import AtCheckout, Order, Swap
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
-from cartnet.shop.orders.tables import OrderLineRow
+from cartnet.shop.orders.tables import OrderLineRow, OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.orders.tables import OrderRow
 
 decode_swaps = msgspec.json.Decoder(tuple[Swap, ...]).decode
 _decode_lines = msgspec.json.Decoder(tuple[OrderLineRow, ...]).decode

@@ -1,7 +1,5 @@
 """The table of a shard's swaps."""
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 import msgspec

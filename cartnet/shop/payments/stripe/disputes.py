@@ -5,26 +5,20 @@ may store it last. After storing a dispute, a process therefore fetches it from 
 again, and repeats this until the stored state matches Stripe's.
 """
 
-from __future__ import annotations
-
 from functools import partial
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
 
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.base.stripe_api import StripeRefusedError
+from cartnet.base.stripe_api import StripeApi, StripeDispute, StripeRefusedError
 from cartnet.shop.api.sender import send
-from cartnet.shop.payments.records import currency_of
+from cartnet.shop.orders.results import Order
+from cartnet.shop.payments.records import PaymentRecords, currency_of
 from cartnet.shop.refunds import disputes
 from cartnet.shop.refunds.calls import UPDATE_DISPUTE, DisputeStatus
 from cartnet.shop.refunds.results import Dispute
 from cartnet.shop.settings import stripe_amounts as amounts
-
-if TYPE_CHECKING:
-    from cartnet.base.stripe_api import StripeApi, StripeDispute
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.payments.records import PaymentRecords
 
 _READINGS_MAX: Final = 5
 

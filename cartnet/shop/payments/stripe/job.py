@@ -3,31 +3,24 @@
 It also rereads Stripe's events, in case a webhook was lost.
 """
 
-from __future__ import annotations
-
+from collections.abc import Awaitable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 import msgspec
 from twisted.internet.defer import CancelledError
 
 from cartnet.base.errors import ApiError
-from cartnet.base.stripe_api import StripeRefusedError
+from cartnet.base.stripe_api import Event, StripeRefusedError
 from cartnet.base.timeouts import Backoff, pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import POLL_SECONDS, ShardJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.payments.records import PaymentRecords
-from cartnet.shop.payments.stripe.service import make_stripe_service
+from cartnet.shop.payments.results import StripeTask
+from cartnet.shop.payments.stripe.service import StripeService, make_stripe_service
 from cartnet.shop.refunds.failures import is_indeterminate
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable
-
-    from cartnet.base.stripe_api import Event
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.payments.results import StripeTask
-    from cartnet.shop.payments.stripe.service import StripeService
 
 STRIPE_RETRY_SECONDS_MAX: Final = 60.0
 """The longest pause before a failed request to Stripe is repeated."""

@@ -3,43 +3,34 @@
 The library blocks, so its requests run in threads of their own.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
 from threading import Thread
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import stripe
 from twisted.internet.defer import Deferred, fail
 from twisted.internet.threads import deferToThreadPool
+from twisted.logger import Logger
 from twisted.python.threadpool import ThreadPool
 
 from cartnet.base.environment import OutsideAccess
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
+    DelayedPayment,
+    Event,
+    NewSession,
+    Session,
+    StripeDispute,
     StripeForbiddenError,
+    StripeRefund,
     StripeRefusedError,
     StripeUnavailableError,
 )
 from cartnet.shop.payments.stripe import objects, problems
 from cartnet.shop.refunds.failures import SERVER_ERROR_CODE
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from twisted.logger import Logger
-
-    from cartnet.base.stripe_api import (
-        DelayedPayment,
-        Event,
-        NewSession,
-        Session,
-        StripeDispute,
-        StripeRefund,
-    )
-
 
 STRIPE_TIMEOUT_SECONDS: Final = 10
 """The longest wait for Stripe to accept a connection, or to send a response."""

@@ -1,12 +1,16 @@
 """Converts between the objects of Stripe's library and the shop's view of them."""
 
-from __future__ import annotations
+from collections.abc import Mapping
+from typing import Any, Final, Literal
 
-from typing import TYPE_CHECKING, Any, Final, Literal
+lazy import stripe
+lazy from stripe.params.checkout import SessionCreateParams
 
 from cartnet.base.stripe_api import (
     DelayedPayment,
     DisputeEvent,
+    Event,
+    NewSession,
     OrderLabel,
     PaymentAction,
     RefundEvent,
@@ -16,14 +20,6 @@ from cartnet.base.stripe_api import (
     StripeRefund,
 )
 from cartnet.shop.api.field_types import OrderId, is_valid
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    import stripe
-    from stripe.params.checkout import SessionCreateParams
-
-    from cartnet.base.stripe_api import Event, NewSession
 
 STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 """The path at which the web server receives Stripe's events."""

@@ -1,11 +1,8 @@
 """Remembers the mistakes in the ``[stripe]`` section that a process has run into."""
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from twisted.logger import Logger
+from twisted.logger import Logger
 
 # The permissions of a restricted key, worded for the owner.
 READ_DISPUTES: Final = "read disputes"

@@ -1,20 +1,23 @@
 """Sends an order's refunds to Stripe, each at most once, and records their state."""
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 from urllib.parse import urlsplit
 
 from cartnet.base.errors import ApiError
 from cartnet.base.stripe_api import (
+    StripeApi,
     StripeForbiddenError,
+    StripeRefund,
     StripeRefusedError,
     StripeUnavailableError,
 )
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.shop.api.sender import send
-from cartnet.shop.payments.records import currency_of
+from cartnet.shop.orders.results import Order, Paid
+from cartnet.shop.payments.records import PaymentRecords, currency_of
+from cartnet.shop.payments.stripe.disputes import StripeDisputes
 from cartnet.shop.refunds.calls import UPDATE_REFUND, UPDATE_SHIPPING_HOLD
 from cartnet.shop.refunds.disputes import holds_stripe_refunds, is_unpaid
 from cartnet.shop.refunds.failures import (
@@ -23,16 +26,8 @@ from cartnet.shop.refunds.failures import (
     is_dispute,
     is_indeterminate,
 )
+from cartnet.shop.refunds.results import Refund
 from cartnet.shop.settings import stripe_amounts as amounts
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.base.stripe_api import StripeApi, StripeRefund
-    from cartnet.shop.orders.results import Order, Paid
-    from cartnet.shop.payments.records import PaymentRecords
-    from cartnet.shop.payments.stripe.disputes import StripeDisputes
-    from cartnet.shop.refunds.results import Refund
 
 _READINGS_MAX: Final = 5
 

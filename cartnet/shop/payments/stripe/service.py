@@ -4,49 +4,51 @@ The service keeps no state of orders. Every method reads the current state from 
 shard and from Stripe, so any process may call it, at any time and any number of times.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Final, cast
+from typing import Final, cast
+
+from twisted.logger import Logger
 
 from cartnet.base.currencies import Currency, iso_decimals
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.base.stripe_api import (
     DelayedPayment,
     DisputeEvent,
+    Event,
     NewSession,
     OrderLabel,
+    RefundEvent,
+    Session,
     SessionEvent,
+    StripeApi,
     StripeRefusedError,
     StripeUnavailableError,
 )
 from cartnet.shop.api.sender import send
 from cartnet.shop.checkout.failures import CardFailures
+from cartnet.shop.orders.results import Order
 from cartnet.shop.payments.calls import (
     CLOSE_PAYMENT_SESSION,
     OPEN_PAYMENT_SESSION,
     UPDATE_CLEARING,
 )
-from cartnet.shop.payments.records import Payment, currency_of, is_paid_by
+from cartnet.shop.payments.records import (
+    Payment,
+    PaymentRecords,
+    currency_of,
+    is_paid_by,
+)
+from cartnet.shop.payments.results import PaymentState
 from cartnet.shop.payments.sessions import action_of
 from cartnet.shop.payments.stripe.disputes import StripeDisputes
 from cartnet.shop.payments.stripe.refunds import StripeRefunds
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds.rules import STRIPE
 from cartnet.shop.settings import stripe_amounts as amounts
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.logger import Logger
-
-    from cartnet.base.environment import Environment
-    from cartnet.base.stripe_api import Event, RefundEvent, Session, StripeApi
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.payments.records import PaymentRecords
-    from cartnet.shop.payments.results import PaymentState
 
 _SESSION_SECONDS_MIN: Final = 40 * 60
 _SESSION_SECONDS_MAX: Final = 23 * 3600

@@ -1,10 +1,10 @@
 """Finds a shard's sessions, refunds and disputes that need a call to Stripe."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.payments.results import (
     DisputedOrder,
@@ -17,10 +17,6 @@ from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.refunds.tables import DisputeRow, RefundRow
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.arguments import NoArguments
 
 type TaskRow = PaymentSessionRow | RefundRow | PaymentRow
 

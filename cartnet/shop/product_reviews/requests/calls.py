@@ -1,7 +1,5 @@
 """The internal calls by which the job for review requests reads a shard."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from cartnet.replication.rpc.arguments import Arguments

@@ -1,7 +1,5 @@
 """Log commands for review requests."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.commands import Command

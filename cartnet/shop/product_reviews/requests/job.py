@@ -1,25 +1,27 @@
 """The background job that asks customers for reviews."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from functools import partial
 from hashlib import sha256
-from typing import TYPE_CHECKING, Final, override
+from typing import Final, override
 
 from twisted.internet.defer import CancelledError, ensureDeferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.jobs.base import ShardJob
+from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.jobs import make_mail_sender
+from cartnet.shop.notifications.jobs import SendMail, make_mail_sender
+from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.notifications.sending.reply_address import (
     find_reply_address,
     takes_replies,
 )
+from cartnet.shop.orders.results import Order
 from cartnet.shop.product_reviews.eligibility import (
     TAKEN_BACK,
     find_refusal,
@@ -28,16 +30,9 @@ from cartnet.shop.product_reviews.eligibility import (
 )
 from cartnet.shop.product_reviews.queries import names_to_request
 from cartnet.shop.product_reviews.requests import calls, commands, machine
+from cartnet.shop.product_reviews.requests.tables import ReviewRequestRow
 from cartnet.shop.unsubscribes.queries import is_void
 from cartnet.shop.unsubscribes.tokens import make_token
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.shop.notifications.jobs import SendMail
-    from cartnet.shop.notifications.mails.mail_layout import MailMessage
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.product_reviews.requests.tables import ReviewRequestRow
 
 DAY_SECONDS: Final = 24 * 3600
 

@@ -1,12 +1,11 @@
 """The mail that asks a customer to review what she has bought."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Iterator, Sequence
 
 from cartnet.base.contact import Contact
 from cartnet.base.i18n import _, use_language
 from cartnet.shop.notifications.mails.mail_layout import (
+    Block,
     MailMessage,
     QuietLink,
     isolate_bidi,
@@ -16,13 +15,8 @@ from cartnet.shop.notifications.mails.mail_parts import (
     greeting,
     shop_link,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from cartnet.shop.notifications.mails.mail_layout import Block
-    from cartnet.shop.orders.results import Order
-    from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.cache import SettingsCache
 
 
 def request_mail(

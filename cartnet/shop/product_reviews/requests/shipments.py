@@ -1,20 +1,16 @@
 """Reads the shipments and the orders for review requests from a shard's tables."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
+from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import contacts, events
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.rules import by_id
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.product_reviews.requests.commands import Shipment
-
-if TYPE_CHECKING:
-    from cartnet.replication.objects.tables import Tables
 
 _EVENTS_PER_PAGE: Final = 100
 

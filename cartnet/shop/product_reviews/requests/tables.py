@@ -1,7 +1,5 @@
 """The inventory's tables for review requests. They hold no personal data."""
 
-from __future__ import annotations
-
 import msgspec
 
 from cartnet.replication.objects.layout import stored

@@ -1,15 +1,18 @@
 """Keeps ``cartnet recover`` from overruling a majority that is still running."""
 
-from __future__ import annotations
-
 import importlib
+from collections.abc import Mapping, Sequence
 from contextlib import closing, suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
+from cartnet.base.environment import Environment
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
+from cartnet.ops.output import Progress
 from cartnet.ops.replica_files import connect_read_only
 from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.client.group import GroupClient
 from cartnet.replication.client.survey import NoAnswer, survey
 from cartnet.replication.cluster.membership_view import MembershipReport, MembershipView
 from cartnet.replication.cluster.topology import describe_group
@@ -22,14 +25,6 @@ from cartnet.server import command_reactor
 from cartnet.server.clients import group_clients
 from cartnet.shop.api.calls import STATUS
 from cartnet.shop.api.sender import send
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.base.environment import Environment
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.replication.client.group import GroupClient
 
 type Replies = Mapping[str, Status | NoAnswer]
 

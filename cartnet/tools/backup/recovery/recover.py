@@ -3,20 +3,21 @@
 It is for a group that has permanently lost a majority of its replicas.
 """
 
-from __future__ import annotations
-
 import importlib
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, suppress
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cartnet.base.escapes import one_line
 from cartnet.base.manual import cite_manual
+from cartnet.config.configuration import Configuration
 from cartnet.ops.admin.format import columns
 from cartnet.ops.backups.completeness import with_shards
 from cartnet.ops.errors import ToolError
-from cartnet.replication.cluster.topology import describe_group, slot_of
+from cartnet.ops.output import Progress
+from cartnet.replication.cluster.topology import Group, describe_group, slot_of
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import digest, join_marker, journal, owner
 from cartnet.replication.storage.database import choose_library
@@ -37,13 +38,6 @@ from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline.files import PARTS, copy_database
 from cartnet.verification.offline.shard_map import read_shard_map
 from cartnet.verification.report import FINDING_CHARACTERS_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Sequence
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.replication.cluster.topology import Group
 
 
 def with_added_shard(configuration: Configuration, name: str) -> Configuration:

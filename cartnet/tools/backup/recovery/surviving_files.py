@@ -1,16 +1,17 @@
 """Finds which of a group's surviving database files are usable for a recovery."""
 
-from __future__ import annotations
-
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from cartnet.base.escapes import one_line
+from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
-from cartnet.replication.cluster.topology import describe_group
+from cartnet.ops.output import Progress
+from cartnet.replication.cluster.topology import Group, describe_group
 from cartnet.replication.objects.tables import Tables
+from cartnet.replication.raft.messages import ClusterConfiguration
 from cartnet.replication.storage import owner
 from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.replication.storage.owner import StartError
@@ -24,14 +25,6 @@ from cartnet.tools.backup.workspace import workspace
 from cartnet.verification.offline import digests, raft_logs
 from cartnet.verification.offline.files import copy_database, open_copies
 from cartnet.verification.report import CheckReport
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.output import Progress
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.raft.messages import ClusterConfiguration
 
 
 @dataclass

@@ -5,18 +5,13 @@ row may be marked as lost, and no series of invoice numbers may begin unless the
 starts it.
 """
 
-from __future__ import annotations
-
 import json
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Iterable
+from typing import Any, Final
 
 from cartnet.verification.document_checks import order_problems
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
 
 _COMPLETED_FIELDS: Final = frozenset(
     {"series", "number", "date", "invoice", "replaces", "seller"}

@@ -7,29 +7,24 @@ For the manual:
 :invariant C8: A product is counted once in each of its categories.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STOCK_MAX
+from cartnet.replication.client.group import GroupClient
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import rules, sale_prices, size, view
 from cartnet.verification import catalogue_checks
 from cartnet.verification.report import ReportSection
 from cartnet.verification.shop_checks import ReplayedGroup
-from cartnet.verification.workload.item_reads import item_read
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.item_reads import ItemRead, Table
-    from cartnet.verification.workload.workload import Workload
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.item_reads import ItemRead, Table, item_read
+from cartnet.verification.workload.workload import Workload
 
 _ITEMS_MAX: Final = 100
 """A limit that is higher than the number of items in any simulation."""

@@ -7,19 +7,21 @@ For the manual:
 :invariant W4: A rush sells all the stock, and no more.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from cartnet.base import versions
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.objects.tables import Tables
+from cartnet.replication.raft.raft import Raft
+from cartnet.replication.replica.replica import Replica
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.apply import migrate
 from cartnet.verification import ledger_checks, table_checks
 from cartnet.verification.report import CheckReport
 from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.checks import (
     books,
     catalogue,
@@ -46,18 +48,12 @@ from cartnet.verification.simulator.checks.replay import replay
 from cartnet.verification.simulator.checks.requests import RequestChecker
 from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.simulator.checks.votes import VoteChecker
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.disk import SimulatedFile
 from cartnet.verification.workload import models, orders, stale_reads
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.replica.replica import Replica
-    from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.disk import SimulatedFile
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
-    from cartnet.verification.workload.workload import Workload
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.workload import Workload
 
 
 class ClusterChecks:

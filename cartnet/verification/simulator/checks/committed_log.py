@@ -5,22 +5,17 @@ For the manual:
 :invariant R5: Replicas that have applied the same index have the same tables.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 from cartnet.base import versions
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.raft.messages import (
     Admission,
     ClusterConfiguration,
     Upgrade,
     decode_group_command,
 )
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 
 @dataclass

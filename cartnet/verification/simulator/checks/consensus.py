@@ -10,20 +10,16 @@ For the manual:
     applied index never decrease while a process runs.
 """
 
-from __future__ import annotations
+from typing import cast
 
-from typing import TYPE_CHECKING, cast
-
+from cartnet.replication.raft.leader import Leader
+from cartnet.replication.raft.messages import ClusterConfiguration
 from cartnet.replication.raft.quorum import majority
+from cartnet.replication.raft.raft import Raft
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.simulator.checks.files import FileChecker
 from cartnet.verification.simulator.checks.members import MembershipChecker, voters_of
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.leader import Leader
-    from cartnet.replication.raft.messages import ClusterConfiguration
-    from cartnet.replication.raft.raft import Raft
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.simulator.checks.files import FileChecker
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 
 class ConsensusChecker:

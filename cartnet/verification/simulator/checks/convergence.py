@@ -10,18 +10,13 @@ For the manual:
     too far behind is told to start over.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Iterator
+from typing import Any, Final
 
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.cluster import SimulatedCluster
 
 _DEADLINES: Final = (
     "SELECT ends_at - ? * COALESCE(is_open, 0) FROM holds JOIN orders USING (log_index)"

@@ -1,16 +1,12 @@
 """Checks copies, successors and exchanges (guarantees P9 and P10)."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cartnet.verification.order_checks import SUCCESSOR_CHECKS
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
 
 
 def check_entry(model: ShardModel, cursor: Any, index: int, tally: Tally) -> None:

@@ -15,15 +15,11 @@ For the manual:
     re-registered username.
 """
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from cartnet.verification.simulator.checks.log_model import LogModel
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 
 class DirectoryModel(LogModel):

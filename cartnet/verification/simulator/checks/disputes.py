@@ -1,12 +1,9 @@
 """Checks against Stripe's books that disputed money is not paid back twice (P7)."""
 
-from __future__ import annotations
+from typing import Any, Final
 
-from typing import TYPE_CHECKING, Any, Final
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.stripe import SimulatedStripe
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.stripe import SimulatedStripe
+from cartnet.verification.workload.findings import Tally
 
 _PAYMENTS: Final = """SELECT log_index, reference, amount, CASE due WHEN 1 THEN amount
 ELSE (

@@ -1,12 +1,7 @@
 """Records when log entries took effect, on the logical clock used for client calls."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.workload.history import OperationHistory
 
 
 class EffectTimes:

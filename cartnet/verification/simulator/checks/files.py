@@ -9,20 +9,16 @@ For the manual:
     file.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.raft.raft import NOBODY
 from cartnet.replication.storage import journal, owner
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.simulator.disk import SimulatedDisk, SimulatedFile
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.simulator.disk import SimulatedDisk, SimulatedFile
+from cartnet.verification.workload.findings import Tally
 
 IN_FLIGHT_SECONDS_MAX: Final = 3.0
 """The longest time that an acknowledgement can be in flight."""

@@ -5,13 +5,10 @@ and rejects new jobs meanwhile. The model has no such merge, so it reads the pro
 tables to learn when the merge has ended.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from cartnet.verification.workload.item_reads import Table
+from cartnet.verification.workload.item_reads import Table
 
 
 @dataclass

@@ -5,13 +5,12 @@ accepts the amounts that the production code calculates, and ``offers.py`` compa
 with those of the price model.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter, defaultdict
+from collections.abc import Iterable, Mapping
 from fractions import Fraction
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import msgspec
 
@@ -20,11 +19,13 @@ from cartnet.base.limits import STOCK_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification import price_model
 from cartnet.verification.price_model import Amounts, Json, price_order, round_half_up
+from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.checks import succession_model
 from cartnet.verification.simulator.checks.import_model import ImportModel
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.offers_model import OffersModel
 from cartnet.verification.simulator.checks.order_changes import stock as swap_rules
+from cartnet.verification.simulator.checks.order_changes.model import Verdict
 from cartnet.verification.simulator.checks.order_changes.stock import (
     OrderKey,
     StockSwapModel,
@@ -32,19 +33,13 @@ from cartnet.verification.simulator.checks.order_changes.stock import (
 from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.simulator.visit_model import VisitModel
 from cartnet.verification.workload import scope
+from cartnet.verification.workload.item_reads import Table
 from cartnet.verification.workload.models import (
     adjusted,
     delivered,
     imported,
     single_changes,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
-
-    from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
-    from cartnet.verification.simulator.checks.order_changes.model import Verdict
-    from cartnet.verification.workload.item_reads import Table
 
 INITIAL_TABLE: Final = {
     item: (price, stock) for item, price, stock in scope.INITIAL_STOCK

@@ -1,7 +1,5 @@
 """The base class of the reference models, which tracks the replicated clock."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import msgspec

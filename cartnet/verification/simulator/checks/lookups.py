@@ -6,14 +6,10 @@ For the manual:
     order keeps no email address.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.shop.orders.tables import NOT_INDEXED
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 _MISSING_TERMS: Final = (
     "SELECT log_index, lower(term) FROM (SELECT log_index, item term FROM order_lines"  # noqa: S608

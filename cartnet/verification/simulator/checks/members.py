@@ -10,17 +10,12 @@ For the manual:
     term are committed.
 """
 
-from __future__ import annotations
-
 import sys
-from typing import TYPE_CHECKING
 
 from cartnet.replication.raft.messages import ClusterConfiguration, decode_group_command
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import Raft
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.findings import Tally
+from cartnet.replication.raft.raft import Raft
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.workload.findings import Tally
 
 
 def voters_of(configuration: ClusterConfiguration) -> set[str]:

@@ -9,21 +9,16 @@ For the manual:
     the customer received the reply to the checkout.
 """
 
-from __future__ import annotations
+from collections.abc import Mapping
+from typing import Any
 
-from typing import TYPE_CHECKING, Any
-
+from cartnet.base.stripe_api import Session
 from cartnet.verification.simulator.checks import disputes
+from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.simulator.stripe import SimulatedStripe
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.orders import ORDER_CALLS
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.stripe_api import Session
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.simulator.stripe import SimulatedStripe
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
 
 
 def check_totals(history: OperationHistory, tally: Tally) -> None:

@@ -17,38 +17,33 @@ For the manual:
     personal text, except for the addresses that have unsubscribed.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
 from fractions import Fraction
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.client.group import GroupClient
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import rules, sale_prices
 from cartnet.shop.machines.daily_notices import UNSUBSCRIBED
 from cartnet.verification import price_model
 from cartnet.verification.price_model import Amounts, Json, to_rate
 from cartnet.verification.simulator.checks import catalogue
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.simulator.checks.effect_times import EffectTimes
+from cartnet.verification.simulator.checks.inventory_model import (
+    InventoryModel,
+    PricedCheckout,
+)
+from cartnet.verification.simulator.checks.order_changes.stock import OrderKey
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.item_reads import item_read
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
-
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.simulator.checks.effect_times import EffectTimes
-    from cartnet.verification.simulator.checks.inventory_model import (
-        InventoryModel,
-        PricedCheckout,
-    )
-    from cartnet.verification.simulator.checks.order_changes.stock import OrderKey
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
 
 _COMPARED_FIELDS: Final = (
     *("price", "regular_price", "compare_at_price"),

@@ -1,18 +1,13 @@
 """A reference model of items' details, dated sales, codes and the tax table."""
 
-from __future__ import annotations
-
 from collections import defaultdict
+from collections.abc import Iterable
 from itertools import groupby
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.verification import price_model
 from cartnet.verification.price_model import Json, TableRate
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.verification.workload.item_reads import Table
+from cartnet.verification.workload.item_reads import Table
 
 ITEM_FIELDS: Final = (
     *("price", "compare_at_price", "category", "extra_categories", "group"),

@@ -1,19 +1,14 @@
 """Checks that a group takes no command while its format is too old to be served."""
 
-from __future__ import annotations
-
 import sys
-from typing import TYPE_CHECKING
 
 from cartnet.base.versions import OLDEST_SERVED
 from cartnet.replication.raft.messages import Upgrade, decode_group_command
+from cartnet.replication.raft.raft import Raft
+from cartnet.replication.replica.replica import Replica
 from cartnet.replication.storage.journal import NULL_COMMAND
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.replica.replica import Replica
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.workload.findings import Tally
 
 
 class OldFormatChecker:

@@ -7,17 +7,13 @@ For the manual:
     never changes, and is on each of its unpaid invoices. A recent debt is not erased.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from cartnet.base import versions
 from cartnet.shop.customers.deletion import OPEN_ORDER_SECONDS_MAX
 from cartnet.verification.order_checks import INVOICE_ORDER_CHECKS
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.workload.findings import Tally
 
 _TERMS: Final = (
     "SELECT order_id, invoice_days, due_at FROM orders WHERE invoice_days NOT NULL"

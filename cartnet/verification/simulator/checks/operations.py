@@ -16,12 +16,15 @@ For the manual:
     records the idempotency key of that request.
 """
 
-from __future__ import annotations
+from collections.abc import Mapping
+from typing import Any
 
-from typing import TYPE_CHECKING, Any
-
-from cartnet.verification.simulator.checks.order_model import Purchase
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.order_model import OrderModel, Purchase
+from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.workload import models
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import Operation, OperationHistory
 from cartnet.verification.workload.linearizable import TimedStep
 from cartnet.verification.workload.orders import (
     ORDER_CALLS,
@@ -29,15 +32,6 @@ from cartnet.verification.workload.orders import (
     count_swaps,
     find_keepers,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
-    from cartnet.verification.simulator.checks.order_model import OrderModel
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import Operation, OperationHistory
 
 
 def check(

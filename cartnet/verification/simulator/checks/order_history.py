@@ -16,23 +16,18 @@ For the manual:
     event of each shard exactly once.
 """
 
-from __future__ import annotations
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
+from cartnet.verification.simulator.checks.effect_times import EffectTimes
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.order_model import Purchase
+from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.workload import models
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.linearizable import TimedStep
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Mapping
-
-    from cartnet.verification.simulator.checks.effect_times import EffectTimes
-    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
-    from cartnet.verification.workload.order_reader import OrderFeedReader
+from cartnet.verification.workload.order_reader import OrderFeedReader
 
 STATUS_TRANSITIONS: Final = {
     None: ("unpaid", "placed"),

@@ -1,22 +1,17 @@
 """A reference model of a shard's orders and their events."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.shop.customers.email_rules import EMAIL_CHANGES_MAILED_MAX
 from cartnet.shop.orders.corrections import STAFF_NOTES_MAX
 from cartnet.shop.orders.erased_references import fingerprint, is_erased
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
 
 DEADLINE_COMMANDS: Final = (
     "extend_payment",

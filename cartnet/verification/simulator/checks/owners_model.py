@@ -1,16 +1,13 @@
 """A reference model of the owners of a shard's orders."""
 
-from __future__ import annotations
-
 import json
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.order_model import (
-        OrderModel,
-        ShardOrdersModel,
-    )
+from cartnet.verification.simulator.checks.order_model import (
+    OrderModel,
+    ShardOrdersModel,
+)
 
 
 class OwnersModel:

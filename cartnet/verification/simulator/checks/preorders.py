@@ -1,21 +1,16 @@
 """Checks pre-orders, personal texts and choices (guarantee P11)."""
 
-from __future__ import annotations
-
 import json
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterable
+from typing import Any
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.workload.clerks.maker import ITEM
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 _WAITING = "SELECT order_id, delivery FROM orders WHERE held_by LIKE '%preorder:%'"
 _LINES = """SELECT order_id, log_index, item, preorder_date, texts, {label}

@@ -7,23 +7,18 @@ For the manual:
 :invariant R13: A replica stops if it fails to apply an entry.
 """
 
-from __future__ import annotations
-
 import sqlite3
 import weakref
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable
+from typing import Any
 
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import digest, journal
 from cartnet.replication.storage.apply import apply
 from cartnet.shop.assembly.machines import machine_for
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.workload.findings import Tally
 
 
 def replay(

@@ -6,26 +6,20 @@ For the manual:
     read began.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
+from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
+from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.tables import CacheView
-from cartnet.verification.workload.findings import GuaranteeViolation
-
-if TYPE_CHECKING:
-    from twisted.internet.defer import Deferred
-
-    from cartnet.replication.objects.commands import Command
-    from cartnet.replication.replica.replica import Replica
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.findings import Tally
+from cartnet.replication.replica.replica import Replica
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.workload.findings import GuaranteeViolation, Tally
 
 
 class RequestChecker:

@@ -1,15 +1,11 @@
 """Checks that idle replicas do not leak timers or connections."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.jobs.base import ShardJob
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.cluster import SimulatedCluster
 
 IDLE_TIMERS_MAX: Final = 20
 """The most timers that an idle replica's host needs, besides those of the jobs' loops.

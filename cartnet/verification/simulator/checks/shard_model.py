@@ -1,7 +1,5 @@
 """A reference model of a shard: accounts, idempotency keys, carts and orders."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from dataclasses import dataclass, field

@@ -10,10 +10,9 @@ For the manual:
     ``withdrawal`` alternate, and an unshipped order's last one matches its holds.
 """
 
-from __future__ import annotations
-
 import json
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Iterator
+from typing import Any, Final
 
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import exchanges
@@ -21,13 +20,9 @@ from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.settings.tables import SettingsRow
 from cartnet.verification.simulator.checks.convergence import shard_cursors
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Tally
 
 _ANNOUNCED_KINDS: Final = ("exchange", "withdrawal")
 

@@ -4,16 +4,12 @@ It compares the items before and after a command. The workload hides and splits 
 and changes no category in the commands that pass something on.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
-from typing import TYPE_CHECKING, Final
+from collections.abc import Mapping
+from typing import Final
 
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.verification.price_model import Json
-    from cartnet.verification.simulator.checks.offers_model import OffersModel
+from cartnet.verification.price_model import Json
+from cartnet.verification.simulator.checks.offers_model import OffersModel
 
 _EDITS: Final = ("change_items", "remove_item")
 COMMANDS: Final = (*_EDITS, "import_items", "commit_import")

@@ -17,10 +17,8 @@ For the manual:
     address, apart from successors that inherit it.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
-from typing import TYPE_CHECKING, Any, assert_never
+from typing import Any, assert_never
 
 from cartnet.base.arithmetic import normalise_percent
 from cartnet.verification.simulator.checks import (
@@ -34,12 +32,10 @@ from cartnet.verification.simulator.checks import (
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.order_changes import checks as order_changes
+from cartnet.verification.simulator.checks.order_model import OrderModel
 from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.workload.findings import Tally
 from cartnet.verification.workload.orders import ERASED_USER
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.order_model import OrderModel
-    from cartnet.verification.workload.findings import Tally
 
 GroupModel = DirectoryModel | InventoryModel | ShardModel
 

@@ -1,16 +1,10 @@
 """Checks that each replica votes once per term, and syncs a vote before sending it."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.raft.messages import RequestVote, RequestVoteReply
 from cartnet.replication.rpc.raft_messages import BadMessage, decode_message
-
-if TYPE_CHECKING:
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.simulator.checks.files import FileChecker
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.checks.files import FileChecker
+from cartnet.verification.workload.findings import Tally
 
 _MARK = b'"request_vote'
 

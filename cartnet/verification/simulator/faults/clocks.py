@@ -3,12 +3,9 @@
 Drift of the monotonic clocks is not injected here: it is set once per simulation.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.simulator.faults.victims import Victims
 
 JUMP_SECONDS_MAX: Final = 3600
 

@@ -1,24 +1,18 @@
 """Disk faults."""
 
-from __future__ import annotations
-
 import sqlite3
-from typing import TYPE_CHECKING, Final
+from collections.abc import Container
+from pathlib import Path
+from typing import Final
 
+from cartnet.replication.cluster.topology import Group
 from cartnet.replication.storage.schema import OWN_TABLES
 from cartnet.replication.storage.syncs import SyncFailed
 from cartnet.shop.assembly.witnesses import WITNESS_WAIT_SECONDS
-from cartnet.verification.simulator.disk import DiskSpeed
+from cartnet.verification.simulator.disk import DiskSpeed, SimulatedDisk
 from cartnet.verification.simulator.faults.hooks import Hooks
-
-if TYPE_CHECKING:
-    from collections.abc import Container
-    from pathlib import Path
-
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.simulator.disk import SimulatedDisk
-    from cartnet.verification.simulator.faults.victims import Victims
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.workload.findings import Tally
 
 SYNC_SECONDS_MAX: Final = 1.0
 """The time to wait for the next fsync, in order to make it fail. Under write load, an

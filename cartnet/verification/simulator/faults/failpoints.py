@@ -4,20 +4,15 @@ The points are recognised from the SQL statements that a replica runs and the li
 it sends, so production code needs no hooks for them.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final, Literal
+from typing import Final, Literal
 
 from cartnet.verification.simulator.disk import LEVEL_FULL, Killed
 from cartnet.verification.simulator.faults.hooks import Hooks
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-
-    from cartnet.verification.simulator.faults.victims import Victims
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.workload.findings import Tally
 
 When = Literal["before", "after"]
 

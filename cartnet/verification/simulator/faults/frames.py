@@ -5,18 +5,13 @@ only other check. Corruption that turns one valid line into another cannot be de
 so these faults only insert bytes that are invalid in JSON.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 from cartnet.base.limits import LINE_BYTES_MAX
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.verification.simulator.faults.victims import Victims
-    from cartnet.verification.simulator.transport import SimulatedTransport
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.simulator.transport import SimulatedTransport
+from cartnet.verification.workload.findings import Tally
 
 INVALID_JSON_BYTES: Final = tuple(
     bytes([code]) for code in range(0x20) if code not in b"\t\n\r"

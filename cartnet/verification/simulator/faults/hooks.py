@@ -1,7 +1,5 @@
 """Tracks the hooks that a fault has added to disks and hosts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

@@ -1,13 +1,9 @@
 """Network faults."""
 
-from __future__ import annotations
+from collections.abc import Sequence
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.simulator.faults.victims import Victims
 
 AFFECTED_FRACTION: Final = 0.6
 """The fraction of links that a single fault affects."""

@@ -1,16 +1,11 @@
 """Adds and removes replicas during elections and other faults."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.verification.simulator.faults.victims import Victims
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.workload.findings import Tally
 
 MEMBERS_MAX: Final = 5
 SLOTS_MAX: Final = 12

@@ -1,10 +1,9 @@
 """Chooses the next fault to inject into a simulated cluster."""
 
-from __future__ import annotations
+from collections.abc import Callable, Sequence
+from typing import Final
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
-
+from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.clocks import ClockFaults
 from cartnet.verification.simulator.faults.disks import DiskFaults
 from cartnet.verification.simulator.faults.failpoints import Failpoints
@@ -14,13 +13,8 @@ from cartnet.verification.simulator.faults.members import MemberChanges
 from cartnet.verification.simulator.faults.processes import ProcessFaults
 from cartnet.verification.simulator.faults.replays import ReplayFaults
 from cartnet.verification.simulator.faults.victims import Victims
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.options import SimulationOptions
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.options import SimulationOptions
+from cartnet.verification.workload.findings import Tally
 
 REPAIR_PROBABILITY: Final = 0.4
 """The probability of undoing a fault instead of injecting one. Without this, every

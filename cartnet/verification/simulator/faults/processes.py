@@ -1,19 +1,14 @@
 """Process faults: crashes at random or chosen points, and pauses."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Iterable
+from typing import Final
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.replica.fault_gate import Fault
 from cartnet.verification.simulator.disk import Killed
 from cartnet.verification.simulator.faults.hooks import Hooks
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
-
-    from cartnet.replication.replica.fault_gate import Fault
-    from cartnet.verification.simulator.faults.victims import Victims
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.workload.findings import Tally
 
 STATEMENTS_MAX: Final = 60
 MESSAGES_MAX: Final = 30

@@ -6,18 +6,13 @@ nor its receiver has restarted since it was sent, because a restarted process ca
 receive data from its predecessor's connections.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from cartnet.replication.raft.messages import InstallSnapshot
+from cartnet.replication.raft.messages import InstallSnapshot, PeerMessage
 from cartnet.replication.rpc.raft_messages import BadMessage, decode_message
 from cartnet.verification.simulator.faults.links import RAFT_MESSAGE_PREFIX
-
-if TYPE_CHECKING:
-    from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.verification.simulator.faults.victims import Victims
+from cartnet.verification.simulator.faults.victims import Victims
 
 MESSAGES_KEPT: Final = 50
 """The number of messages kept per type, so that common types do not crowd out rare

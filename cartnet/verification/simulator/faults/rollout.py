@@ -1,22 +1,18 @@
 """A rolling upgrade from the previous release, with things going wrong on the way."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.replica.replica import Replica
 from cartnet.shop.api.calls import REQUIRE_VERSION
+from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.processes import HANG_SECONDS, ProcessFaults
 from cartnet.verification.simulator.faults.victims import Victims
-
-if TYPE_CHECKING:
-    from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.replica.replica import Replica
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 INITIALLY_NEW_FRACTIONS: Final = (0.0, 0.0, 0.0, 0.5)
 """The possible fractions of hosts that start on the new release. Each simulation picks

@@ -1,20 +1,15 @@
 """Adds, closes and reopens shards during other faults."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.workload import Workload
+from cartnet.replication.cluster.topology import Group
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.workload import Workload
 
 ADDED_SHARDS_MAX: Final = 2
 ADDED_SIZES: Final = (1, 1, 2, 3, 3)

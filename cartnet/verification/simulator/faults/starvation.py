@@ -1,13 +1,9 @@
 """Starves processes of CPU time, as a quota or an overloaded machine does."""
 
-from __future__ import annotations
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
-from typing import TYPE_CHECKING, Final, NamedTuple
-
-if TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.cluster import SimulatedCluster
 
 
 class Slices(NamedTuple):

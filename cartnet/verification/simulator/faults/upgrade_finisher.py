@@ -1,8 +1,7 @@
 """Finishes a rolling upgrade during other faults, and checks what that promises."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable
+from typing import Final
 
 from twisted.internet.defer import Deferred, DeferredList, ensureDeferred
 
@@ -10,12 +9,8 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.shards.release_gate import ReleaseGate
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.findings import Tally
 
 RETRY_SECONDS: Final = 0.3
 """The pause before the operator repeats a ``finish-upgrade`` that has failed."""

@@ -1,14 +1,10 @@
 """Chooses the replicas that a fault is applied to."""
 
-from __future__ import annotations
+from random import Random
+from typing import Final
 
-from typing import TYPE_CHECKING, Final
-
-if TYPE_CHECKING:
-    from random import Random
-
-    from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.replication.cluster.topology import Group
+from cartnet.verification.simulator.cluster import SimulatedCluster
 
 GROUP_MIN: Final = 3
 """The smallest group that can survive losing a disk. A smaller group stops serving, and

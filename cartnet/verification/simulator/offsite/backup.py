@@ -1,39 +1,32 @@
 """Gives a simulated cluster an off-site backup, and injects faults into it."""
 
-from __future__ import annotations
-
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
+from twisted.python.monkey import MonkeyPatcher
 
+from cartnet.ops.backups.offsite.layout import Round
 from cartnet.ops.backups.offsite.log_reader import LogReader
 from cartnet.replication.replica.replica import Replica
+from cartnet.replication.replica.status import OffsiteStatus
 from cartnet.server import background_jobs, replicas
 from cartnet.shop.api.leader_tasks import TaskGroup
+from cartnet.shop.jobs.context import JobContext
+from cartnet.supervisor.health import ProcessHealth
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.offsite.bucket import SimulatedBucket
 from cartnet.verification.simulator.offsite.checks import BucketChecker
+from cartnet.verification.simulator.offsite.options import OffsiteOptions
 from cartnet.verification.simulator.offsite.pictures import SimulatedPictures
 from cartnet.verification.simulator.offsite.restores import check_restores
-from cartnet.verification.simulator.offsite.uploaders import Parent
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping
-
-    from twisted.python.monkey import MonkeyPatcher
-
-    from cartnet.ops.backups.offsite.layout import Round
-    from cartnet.replication.replica.status import OffsiteStatus
-    from cartnet.shop.jobs.context import JobContext
-    from cartnet.supervisor.health import ProcessHealth
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.offsite.options import OffsiteOptions
-    from cartnet.verification.simulator.offsite.uploaders import Child
-    from cartnet.verification.simulator.world import Host
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.operator import InventoryOperator
+from cartnet.verification.simulator.offsite.uploaders import Child, Parent
+from cartnet.verification.simulator.world import Host
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.operator import InventoryOperator
 
 FAULT_PAUSE_SECONDS: Final = 2.0
 """The mean time between two faults of the backup."""

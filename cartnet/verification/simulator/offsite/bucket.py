@@ -1,21 +1,15 @@
 """An in-memory backup bucket, with outages, lost replies and delayed writes."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Callable, Sequence
+from typing import Any, Final
 
 from twisted.internet.defer import Deferred, execute
 
 from cartnet.ops.backups.offsite.bucket import BucketError, StoredObject
 from cartnet.verification.simulator.offsite.options import BUCKET_URL
-from cartnet.verification.simulator.world import EPOCH
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from cartnet.verification.simulator.process import SimulatedProcess
-    from cartnet.verification.simulator.world import World
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.process import SimulatedProcess
+from cartnet.verification.simulator.world import EPOCH, World
+from cartnet.verification.workload.findings import Tally
 
 LATENCY_SECONDS: Final = 0.005
 """The usual mean delay of a request, and of its reply."""

@@ -1,27 +1,20 @@
 """Checks the off-site backup's bucket after each change, and the uploaders' reports."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
+from collections.abc import Mapping
 
 import msgspec
 
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.encryption import Cipher
 from cartnet.ops.backups.offsite.layout import BaseContents, Round
-from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain
+from cartnet.ops.backups.offsite.progress import UploadProgress
 from cartnet.ops.errors import ToolError
 from cartnet.replication.storage.journal import NULL_COMMAND
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
 from cartnet.verification.simulator.offsite.bucket import MemoryBucket
 from cartnet.verification.simulator.offsite.options import ENCRYPTION_KEY
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.ops.backups.offsite.listing import StoredChain
-    from cartnet.ops.backups.offsite.progress import UploadProgress
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.findings import Tally
 
 Indexes = dict[str, int]
 """A log index for each group, by name."""

@@ -1,18 +1,14 @@
 """Shrinks the off-site backup's limits, so that a short simulation reaches them."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, cast
+from random import Random
+from typing import Any, Final, cast
+
+from twisted.python.monkey import MonkeyPatcher
 
 from cartnet.config.backups import Offsite
 from cartnet.ops.backups.offsite import chain, child, log_reader, uploader
 from cartnet.replication.replica import backup_source, driver, log_source
-
-if TYPE_CHECKING:
-    from random import Random
-
-    from twisted.python.monkey import MonkeyPatcher
 
 BUCKET_URL: Final = "file:///simulated"
 ENCRYPTION_KEY: Final = bytes(range(32))

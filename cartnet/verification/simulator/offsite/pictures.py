@@ -1,17 +1,13 @@
 """A simulated picture store, and a task that keeps giving an item new pictures."""
 
-from __future__ import annotations
-
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.shop.pictures.names import stem_of
-
-if TYPE_CHECKING:
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.workload.operator import InventoryOperator
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.workload.operator import InventoryOperator
 
 HOST: Final = "photographer"
 THINK_SECONDS: Final = 1.0

@@ -1,21 +1,15 @@
 """Restores every backup chain that was ever complete, as ``cartnet restore`` does."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING
 
+from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain
 from cartnet.ops.backups.offsite.replay import Replay
 from cartnet.ops.errors import ToolError
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.ops.backups.offsite.listing import BucketReader, StoredChain
-    from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.findings import Tally
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.workload.findings import Tally
 
 
 def check_restores(

@@ -2,39 +2,33 @@
 
 # ruff: noqa: N802 - the names are those of Twisted's interfaces.
 
-from __future__ import annotations
-
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, cast
+from typing import Any, Final, cast
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.error import ProcessDone, ProcessExitedAlready, ProcessTerminated
+from twisted.internet.protocol import ProcessProtocol
 from twisted.python.failure import Failure
 
 from cartnet.base.timeouts import pause
+from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.offsite.child import UploaderProcess, read_starts
 from cartnet.ops.backups.offsite.log_reader import LeaderChanged
+from cartnet.ops.backups.offsite.lost_chains import StartIndexes
+from cartnet.ops.backups.offsite.progress import UploadProgress
 from cartnet.ops.backups.offsite.source import ReplicaSource
 from cartnet.ops.backups.offsite.uploader import Uploader
 from cartnet.ops.backups.running_shop import RunningShop
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.server.clients import group_clients
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
-
-    from twisted.internet.protocol import ProcessProtocol
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.offsite.lost_chains import StartIndexes
-    from cartnet.ops.backups.offsite.progress import UploadProgress
-    from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.offsite.bucket import SimulatedBucket
-    from cartnet.verification.simulator.offsite.checks import BucketChecker
-    from cartnet.verification.simulator.offsite.pictures import SimulatedPictures
+from cartnet.verification.simulator.cluster import SimulatedCluster
+from cartnet.verification.simulator.offsite.bucket import SimulatedBucket
+from cartnet.verification.simulator.offsite.checks import BucketChecker
+from cartnet.verification.simulator.offsite.pictures import SimulatedPictures
 
 START_SECONDS_MAX: Final = 0.5
 """The longest that a child takes to start Python."""

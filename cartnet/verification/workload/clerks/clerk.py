@@ -1,24 +1,20 @@
 """A workload client that enters, corrects and holds orders, and erases buyers."""
 
-from __future__ import annotations
-
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather
 from cartnet.verification.workload.caller import (
     CHECKOUT_REPEAT_PROBABILITY,
+    ClientContext,
     WorkloadClient,
 )
 from cartnet.verification.workload.choices import ADDRESSES
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.offers import WELCOME_CODE
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.owner import CODES
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 THINK_TIME_FACTOR: Final = 4
 """The mean pause between the clerk's steps, as a multiple of a shopper's."""

@@ -1,7 +1,5 @@
 """A workload client that copies, replaces and exchanges orders."""
 
-from __future__ import annotations
-
 from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather

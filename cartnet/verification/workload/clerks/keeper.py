@@ -1,17 +1,13 @@
 """A workload client that adds its orders as a guest to its account."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, override
+from typing import Any, override
 
 from cartnet.base.timeouts import gather_pair
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.choices import ADDRESSES
 from cartnet.verification.workload.clerks.clerk import Clerk
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 
 class Keeper(Clerk):

@@ -1,17 +1,13 @@
 """A workload client that keeps guests' orders while staff delete its account."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather, gather_pair
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerks.keeper import Keeper
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import ERASED_USER
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 DELAY_SECONDS: Final = 0.03
 """The mean time by which ``keep_order`` starts after the deletion that it races."""

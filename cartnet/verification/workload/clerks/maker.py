@@ -1,18 +1,14 @@
 """A workload client that offers and releases pre-orders, with texts or choices."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerks.clerk import Clerk
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import count_swaps
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 ITEM: Final = "C"
 

@@ -1,15 +1,11 @@
 """A workload client that changes its email address while staff handle its orders."""
 
-from __future__ import annotations
+from typing import Any, override
 
-from typing import TYPE_CHECKING, Any, override
-
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.choices import ADDRESSES
 from cartnet.verification.workload.clerks.clerk import Clerk
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.load_profile import LoadProfile
 
 
 class Mover(Clerk):

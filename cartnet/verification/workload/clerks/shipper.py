@@ -1,15 +1,11 @@
 """A workload client that calls ``ship_order`` while shipping holds come and go."""
 
-from __future__ import annotations
+from typing import Any, Final, override
 
-from typing import TYPE_CHECKING, Any, Final, override
-
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.clerks.copier import Copier
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import ClientContext
-    from cartnet.verification.workload.load_profile import LoadProfile
 
 _STATEMENTS_MAX: Final = 40
 """The most withdrawals that it submits. Many more would meet the shop's rate limit."""

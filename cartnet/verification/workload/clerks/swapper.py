@@ -1,17 +1,13 @@
 """A workload client that swaps items, adds to orders and resends confirmations."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final, override
+from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather
 from cartnet.verification.workload.caller import CHECKOUT_REPEAT_PROBABILITY
 from cartnet.verification.workload.clerks.copier import Copier
+from cartnet.verification.workload.history import Operation
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import count_swaps
-
-if TYPE_CHECKING:
-    from cartnet.verification.workload.history import Operation
 
 _TOO_MANY_UNITS: Final = 4
 """More units than most lines have."""

@@ -6,33 +6,28 @@ and the settings are saved last. A shop therefore stays new until it is complete
 filled, and the next start finishes what an interrupted one has begun.
 """
 
-from __future__ import annotations
-
+from collections.abc import Callable, Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
+from cartnet.config.configuration import Configuration
+from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.calls import LOGIN, LOGOUT
 from cartnet.shop.api.sender import send
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, LIST_ITEMS
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, is_demo_item
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.web.files.sample import trial_shop
+from cartnet.web.files.sample.handlers import SampleHandlers
 from cartnet.web.files.sample.items import sample_extras, sample_items
 from cartnet.web.files.shop_client import ShopClient
-
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from twisted.internet.interfaces import IReactorTime
-
-    from cartnet.config.configuration import Configuration
-    from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.catalogue.results import DescribedItem
-    from cartnet.web.files.sample.handlers import SampleHandlers
-    from cartnet.web.http.requests import CallDispatcher
+from cartnet.web.http.requests import CallDispatcher
 
 
 async def fill_new_shop(

@@ -1,13 +1,13 @@
 """``/api/v1/catalogue/sample``: loads and removes the sample catalogue."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping
 from io import BytesIO
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 from msgspec import UNSET, UnsetType
 
+from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
 from cartnet.base.resources import resource
@@ -15,22 +15,18 @@ from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_ITEMS, REMOVE_ITEM
 from cartnet.shop.catalogue.results import DescribedItems
 from cartnet.shop.pictures.names import is_intact
-from cartnet.web.files.catalogue import require_catalogue_permission
+from cartnet.web.files.catalogue import (
+    CatalogueFileHandlers,
+    require_catalogue_permission,
+)
 from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.sample import trial_shop
 from cartnet.web.files.sample.items import sample_extras, sample_home_page, sample_items
 from cartnet.web.files.shop_client import ShopClient
-from cartnet.web.http.requests import read_query, reject_cross_origin
+from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from cartnet.base.environment import Environment
-    from cartnet.shop.pictures.library import PictureLibrary
-    from cartnet.web.files.catalogue import CatalogueFileHandlers
-    from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import CallDispatcher
+lazy from cartnet.shop.pictures.library import PictureLibrary
+lazy from cartnet.web.http.channel import HttpRequest
 
 SAMPLE: Final = "/api/v1/catalogue/sample"
 

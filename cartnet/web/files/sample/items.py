@@ -1,15 +1,11 @@
 """The items of the sample catalogue: a shop for home goods."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Iterable, Iterator
+from typing import Any, Final
 
 from cartnet.base.categories import category_url
 from cartnet.base.i18n import _
 from cartnet.shop.catalogue.results import DescribedItem
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
 
 _BRANDS: Final = {
     **dict.fromkeys(("mug", "teapot", "bowl", "plates", "jug"), "Ormala Studio"),

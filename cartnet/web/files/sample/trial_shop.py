@@ -1,10 +1,9 @@
 """Gives a new shop the sample settings and a sale, for ``cartnet sample --shop``."""
 
-from __future__ import annotations
-
 import re
+from collections.abc import Iterable
 from itertools import count
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import msgspec
 
@@ -14,16 +13,12 @@ from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.shop.catalogue.calls import CHANGE_ITEM
 from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.shop.sales.calls import LIST_SALES, PUT_SALE, REMOVE_SALE
+from cartnet.shop.sales.results import ListedSale
 from cartnet.shop.settings.calls import CHANGE_SETTINGS, GET_SETTINGS
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.sample import SAMPLE_BRAND, SAMPLE_CURRENCY, SAMPLE_SETTINGS
 from cartnet.web.files.sample.items import sample_home_page
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.shop.sales.results import ListedSale
-    from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.files.shop_client import ShopClient
 
 _SALE_ITEMS: Final = frozenset(("sample-teapot", "sample-lamp", "sample-cactus"))
 _SALE_PERCENT: Final = "20"

@@ -6,24 +6,19 @@ no request. If the browser has dropped the page from its cache, it repeats the f
 request, which then counts again.
 """
 
-from __future__ import annotations
-
 import re
+from collections.abc import Mapping, Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.replication.cluster.address import client_network
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.visits.sources import CLICK_IDS, Source, source_of
+from cartnet.shop.visits.tally import VisitTally
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import visitor_address
 from cartnet.web.pages.arrivals.own_site import is_own_site
 from cartnet.web.pages.arrivals.robots import is_robot
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.shop.settings.cache import SettingsCache
-    from cartnet.shop.visits.tally import VisitTally
-    from cartnet.web.http.channel import HttpRequest
 
 _RETURNED: Final = "returned"
 """The query parameter with which a payment provider sends a customer back."""

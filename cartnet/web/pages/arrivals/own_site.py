@@ -1,7 +1,5 @@
 """Tells the shop's own addresses from those of other sites."""
 
-from __future__ import annotations
-
 from cartnet.shop.visits.sources import host_of
 
 

@@ -4,8 +4,6 @@ Most robots send no ``Sec-Fetch-Dest`` header, and are never counted anyway. Thi
 is for those that run a browser. One that hides its name passes for a person.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

@@ -1,22 +1,17 @@
 """The links to categories that appear above a list of products."""
 
-from __future__ import annotations
-
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from cartnet.base.categories import CATEGORY_SEPARATOR, category_url
 from cartnet.base.i18n import _
 from cartnet.shop.search.calls import LIST_CATEGORIES
+from cartnet.shop.search.results import Category
+from cartnet.shop.settings.model import Settings
 from cartnet.web.pages.templates import Link
 from cartnet.web.pages.urls import list_url, with_query
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.shop.search.results import Category
-    from cartnet.shop.settings.model import Settings
-    from cartnet.web.pages.storefront import Visit
+lazy from cartnet.web.pages.storefront import Visit
 
 CATEGORY_LINKS_MAX: Final = 12
 """The most categories that appear above a list of products. A link leads to the rest.

@@ -1,9 +1,8 @@
 """The pages that list products or categories: home, category, offers and search."""
 
-from __future__ import annotations
-
 import re
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple, cast
 
 from msgspec.structs import replace
 
@@ -17,7 +16,7 @@ from cartnet.shop.search.calls import (
     SEARCH_CHARACTERS_MAX,
     Sort,
 )
-from cartnet.shop.search.results import OptionValues
+from cartnet.shop.search.results import Category, OptionValues
 from cartnet.web.pages.catalogue import DisplayItem, DisplayItems
 from cartnet.web.pages.lists.category_links import CategoryLinks
 from cartnet.web.pages.option_filters import Checkbox, OptionSelection, Swatches
@@ -32,12 +31,7 @@ from cartnet.web.pages.urls import (
     picture_url,
     with_query,
 )
-
-if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from cartnet.shop.search.results import Category
-    from cartnet.web.pages.storefront import Visit
+lazy from cartnet.web.pages.storefront import Visit
 
 PRODUCTS_PER_PAGE: Final = 24
 CATEGORIES_PER_PAGE: Final = 120

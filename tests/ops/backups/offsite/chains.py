@@ -1,7 +1,5 @@
 """Builds chains of off-site backups in a bucket."""
 
-from __future__ import annotations
-
 import os
 
 import msgspec

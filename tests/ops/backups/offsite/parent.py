@@ -1,7 +1,5 @@
 """An uploader's parent on simulated time, whose children the test plays."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Serves a folder as a read-only S3 bucket on loopback, with a delay."""
 
-from __future__ import annotations
-
 from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Event, Thread

@@ -1,7 +1,5 @@
 """A folder and real S3 servers behave alike."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """An uploader that hangs is restarted, and one that is slow or idle is not."""
 
-from __future__ import annotations
-
 import pytest
 from twisted.internet.task import Clock
 

@@ -1,7 +1,5 @@
 """No change to an object, its name or the key goes unnoticed."""
 
-from __future__ import annotations
-
 import hmac
 import zlib
 

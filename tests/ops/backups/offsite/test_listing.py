@@ -1,7 +1,5 @@
 """The choice of the chain to restore, and the deletion of old chains."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

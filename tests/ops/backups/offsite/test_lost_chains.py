@@ -1,7 +1,5 @@
 """The end of a bucket's newest chain, and the chains that a shop has lost."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

@@ -1,7 +1,5 @@
 """The warnings about other shops in a bucket."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from cartnet.config.configuration import parse

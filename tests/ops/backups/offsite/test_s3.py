@@ -1,7 +1,5 @@
 """The differences between S3 providers, played by a small web server."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import ssl

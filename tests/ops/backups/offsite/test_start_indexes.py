@@ -1,7 +1,5 @@
 """The inventory keeps a start's log indexes until an uploader has compared them."""
 
-from __future__ import annotations
-
 from twisted.internet.task import Clock
 
 from cartnet.base import versions

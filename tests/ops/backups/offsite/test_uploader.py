@@ -1,7 +1,5 @@
 """An uploader that waits to try again keeps reporting, and one that hangs does not."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """``webhook.py PORT SECRET``: print each request that a webhook gets as a JSON line."""
 
-from __future__ import annotations
-
 import base64
 import hmac
 import json

@@ -1,7 +1,5 @@
 """``mail_server.py PORT``: a mail server that does not know ``gone@example.org``."""
 
-from __future__ import annotations
-
 import signal
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """``workbook.py FILE``: write a workbook with two sheets, each with a hidden row."""
 
-from __future__ import annotations
-
 import io
 import sys
 from zipfile import ZipFile

@@ -1,7 +1,5 @@
 """``totp.py SECRET``: prints the current code of an authenticator app as JSON."""
 
-from __future__ import annotations
-
 import base64
 import json
 import sys

@@ -1,7 +1,5 @@
 """Certificate authorities that are run with the ``openssl`` command."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """A base class for tests that connect to a replica's port over TLS."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, override

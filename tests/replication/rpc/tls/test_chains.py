@@ -1,7 +1,5 @@
 """Replicas with certificates that the ``openssl`` command has made."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from typing import override

@@ -1,7 +1,5 @@
 """TLS between replicas: certificates identify them, and traffic is encrypted."""
 
-from __future__ import annotations
-
 import socket
 from pathlib import Path
 from typing import Any, override

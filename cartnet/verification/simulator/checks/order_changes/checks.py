@@ -9,25 +9,19 @@ For the manual:
     log entry, once. The order changes if and only if the stock does.
 """
 
-from __future__ import annotations
+from collections.abc import Iterable
+from typing import Any
 
-from typing import TYPE_CHECKING, Any
-
-from cartnet.verification.simulator.checks.order_changes.stock import count_net_units
-
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from cartnet.verification.simulator.checks.effect_times import EffectTimes
-    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
-    from cartnet.verification.simulator.checks.order_changes.model import (
-        SwapModel,
-        Verdict,
-    )
-    from cartnet.verification.simulator.checks.order_changes.stock import StockSwapModel
-    from cartnet.verification.simulator.checks.shard_model import ShardModel
-    from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.simulator.checks.effect_times import EffectTimes
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.order_changes.model import SwapModel, Verdict
+from cartnet.verification.simulator.checks.order_changes.stock import (
+    StockSwapModel,
+    count_net_units,
+)
+from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.workload.findings import Tally
+from cartnet.verification.workload.history import OperationHistory
 
 
 def check_verdicts(verdicts: Iterable[Verdict], tally: Tally) -> None:

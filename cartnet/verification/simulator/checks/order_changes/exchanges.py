@@ -3,24 +3,19 @@
 It applies from format version 15 on.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
-from typing import TYPE_CHECKING, Any
+from collections.abc import Iterator
+from typing import Any
 
-from cartnet.verification.simulator.checks.order_changes.steps import StepModel
-
-if TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from cartnet.verification.price_model import Json
-    from cartnet.verification.simulator.checks.order_changes.steps import (
-        FollowingModel,
-    )
-    from cartnet.verification.simulator.checks.order_model import (
-        OrderModel,
-        ShardOrdersModel,
-    )
+from cartnet.verification.price_model import Json
+from cartnet.verification.simulator.checks.order_changes.steps import (
+    FollowingModel,
+    StepModel,
+)
+from cartnet.verification.simulator.checks.order_model import (
+    OrderModel,
+    ShardOrdersModel,
+)
 
 
 class ExchangesModel:

@@ -1,24 +1,20 @@
 """A reference model of swaps, additions and resent confirmations in one shard."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from cartnet.base.limits import ADDITIONS_MAX, ORDER_SWAPS_MAX, RESENDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 from cartnet.shop.orders.invoicing import INVOICES_MAX
-
-if TYPE_CHECKING:
-    from cartnet.verification.price_model import Json
-    from cartnet.verification.simulator.checks.log_model import Outcome
-    from cartnet.verification.simulator.checks.order_model import (
-        OrderModel,
-        ShardOrdersModel,
-    )
+from cartnet.verification.price_model import Json
+from cartnet.verification.simulator.checks.log_model import Outcome
+from cartnet.verification.simulator.checks.order_model import (
+    OrderModel,
+    ShardOrdersModel,
+)
 
 _DOCUMENTS: Final = """SELECT COUNT(*) FROM documents
     WHERE order_index = (SELECT log_index FROM orders WHERE order_id = ?)"""

@@ -1,19 +1,15 @@
 """A reference model of the steps by which linked orders follow each other."""
 
-from __future__ import annotations
-
 import json
 from hashlib import sha256
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from cartnet.base.limits import ADDITIONS_MAX
-
-if TYPE_CHECKING:
-    from cartnet.verification.price_model import Json
-    from cartnet.verification.simulator.checks.order_model import (
-        OrderModel,
-        ShardOrdersModel,
-    )
+from cartnet.verification.price_model import Json
+from cartnet.verification.simulator.checks.order_model import (
+    OrderModel,
+    ShardOrdersModel,
+)
 
 _POSTAL: Final = ("name", "address", "postal_address")
 _GROUPS: Final = (

@@ -1,18 +1,14 @@
 """The reference model's rules for a swap in the inventory."""
 
-from __future__ import annotations
-
 from collections import Counter
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
+from cartnet.verification.price_model import Json
 from cartnet.verification.simulator.checks.order_changes.model import (
     Verdict,
     select_true,
 )
-
-if TYPE_CHECKING:
-    from cartnet.verification.price_model import Json
-    from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+lazy from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 
 type OrderKey = tuple[str, int]
 """The id of an order's shard, and the log index of its checkout."""
