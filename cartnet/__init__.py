@@ -19,5 +19,5 @@ Each package may import only those below it::
     base/          errors, limits, versions, logs and the environment's interfaces
 """
 
-__version__ = "0.14.0"
+__version__ = "0.15.0"
 """The release. Code with a format version of its own appends a label to it."""

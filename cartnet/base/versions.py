@@ -57,6 +57,9 @@ V14: Final = 14
 V15: Final = 15
 """Adds the columns, tables and commands of release 0.14.0."""
 
+V16: Final = 16
+"""Adds the columns, tables and commands of release 0.15.0."""
+
 RELEASES: Final = {
     V7: "0.6.0",
     V8: "0.7.0",
@@ -67,6 +70,7 @@ RELEASES: Final = {
     V13: "0.12.0",
     V14: "0.13.0",
     V15: "0.14.0",
+    V16: "0.15.0",
 }
 """The release that introduced each format version. Only the versions that a shop can
 require all its processes to support are listed.
@@ -77,7 +81,7 @@ NEWEST: Final = max(RELEASES)
 replica opens is marked with this version.
 """
 
-OLDEST_SERVED: Final = V14
+OLDEST_SERVED: Final = V15
 """The format version of the previous release.
 
 A group below it replays its log and upgrades itself before it serves anything, and a
