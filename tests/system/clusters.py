@@ -1,6 +1,5 @@
 """Starts, kills and restarts clusters of real processes on free ports."""
 
-import atexit
 import contextlib
 import fcntl
 import json
@@ -14,6 +13,7 @@ import sys
 import sysconfig
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
+from itertools import islice
 from pathlib import Path
 from typing import Any, ClassVar, Final
 
@@ -79,49 +79,51 @@ LAST_LINES = 5
 """The number of lines to show from each log when a process exits unexpectedly."""
 
 
-PORTS: Final = range(11_000, 32_000)
-"""These lie below the kernel's ephemeral port range."""
+PORTS: Final = (*range(11_000, 19_500), *range(19_600, 32_768))
+"""The ports that all test processes share.
 
-PORTS_PER_PROCESS: Final = 3_000
-"""The size of each test process's port range. It is enough never to reuse a port."""
+They lie below the kernel's ephemeral ports, and leave out the fixed ports that are
+recorded in the data of ``tests/released``.
+"""
 
-_allocated_ports: set[int] = set()
-"""The ports that :func:`free_ports` has returned, which may not be bound yet."""
+PORT_LOCKS: Final = Path("/tmp/cartnet-test-ports.lock")
+"""An empty file. A process owns port N while it holds the lock on byte N.
+
+All checkouts and users must agree on the path, so it does not depend on ``TMPDIR``.
+"""
+
+_untried_ports: Final = iter(random.sample(PORTS, len(PORTS)))
 
 
 @cache
-def reserve_ports() -> tuple[socket.socket, range]:
-    """Reserve a port range for this process by binding the port just below it."""
-    for first in PORTS[::PORTS_PER_PROCESS]:
-        guard = socket.socket()
+def _open_port_locks() -> int:
+    """Open :data:`PORT_LOCKS` for good, because closing it would release every lock."""
+    with contextlib.suppress(FileExistsError):
+        PORT_LOCKS.touch(exist_ok=False)
+        PORT_LOCKS.chmod(0o666)
+    return os.open(PORT_LOCKS, os.O_RDWR | os.O_NOFOLLOW)
+
+
+def _reserve(port: int) -> bool:
+    """Try to lock a port, and return whether it is now ours and unbound."""
+    locks = _open_port_locks()
+    with socket.socket() as probe:
         try:
-            guard.bind(("127.0.0.1", first))
+            fcntl.lockf(locks, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
+            probe.bind(("127.0.0.1", port))
         except OSError:
-            guard.close()
-        else:
-            atexit.register(guard.close)
-            return guard, range(first + 1, first + PORTS_PER_PROCESS)
-    processes = len(PORTS) // PORTS_PER_PROCESS
-    raise AssertionError(
-        f"{processes} processes are already running tests: stop one of them"
-    )
+            return False
+    return True
 
 
 def free_ports(count: int) -> list[int]:
-    """Return unbound ports that have not been returned before, in ascending order."""
-    found: list[int] = []
-    _, ports = reserve_ports()
-    for port in random.sample(ports, len(ports)):
-        if port in _allocated_ports:
-            continue
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            found.append(port)
-        if len(found) == count:
-            break
-    assert len(found) == count, f"{len(found)} ports are free, {count} are needed"
-    _allocated_ports.update(found)
-    return sorted(found)
+    """Return unbound ports that have not been returned before, in ascending order.
+
+    No other test process gets them until this one exits, even while they are unbound.
+    """
+    found = sorted(islice(filter(_reserve, _untried_ports), count))
+    assert len(found) == count, "The tests have used up their ports. Run fewer at once."
+    return found
 
 
 class ProcessCluster:

@@ -14,8 +14,6 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from tests.system.clusters import reserve_ports
-
 EVERY_PACKET = 0x0003
 PACKET_BYTES_MAX = 1 << 17
 ADDRESSES = slice(26, 34)
@@ -108,8 +106,6 @@ class SharedNetwork:
 @contextlib.contextmanager
 def connected(count: int) -> Iterator[SharedNetwork]:
     """Provide machines at 10.0.0.N, or at 127.10.0.N if namespaces are unavailable."""
-    # Other test processes would not see a reservation that a machine made later.
-    reserve_ports()
     for network, real in (("10.0.0", True), ("127.10.0", False)):
         machines = [Machine(f"{network}.{n + 1}") for n in range(count)]
         cable = SharedNetwork(machines, real=real)
@@ -129,7 +125,6 @@ def connected(count: int) -> Iterator[SharedNetwork]:
 @contextlib.contextmanager
 def isolated() -> Iterator[Machine]:
     """Provide a machine whose network namespace has only loopback."""
-    reserve_ports()
     machine = Machine("127.0.0.1")
     try:
         machine.call(_leave_network)
