@@ -25,6 +25,7 @@ VARY: Final = frozenset(
         *("acknowledged_at", "resolved_at", "due_by", "free_bytes", "folder"),
         *("starts_at", "recorded_since", "began_at", "lost_since", "modified_at"),
         *("expires_at", "qr_code", "last_order_at", "used_at", "free_inodes"),
+        *("seconds_left", "age", "due_at"),
     }
 )
 """Fields that differ from run to run. Only their types are compared."""
@@ -110,10 +111,8 @@ PATTERNS: Final = {
     r"^\d{10}-": "TIME-",
     r"\bgroups, \d+ rows\b": "groups, N rows",
     r"\b\d+ bytes\b": "N bytes",
-    # An export's last column names the shop, whose id is random.
-    r'[,;]"(export_digest|[b-z]{8}A[A-Za-z]{17,})"': "",
-    # In a parsed export, the hashes of the fields in that column are still compared.
-    r"^[b-z]{8}(A[A-Za-z]{17,}?)(y[b-z]{8})?$": r"CHECKSUM\1",
+    # An export's digest names the shop, whose id is random. Its hashes of fields stay.
+    r"\b[b-z]{8}(A[A-Za-z]{17,})y[b-z]{8}\b": r"CHECKSUM\1",
 }
 """Patterns for text that differs from run to run, with their placeholders."""
 
@@ -165,6 +164,9 @@ def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
             rest = {name: part for name, part in value.items() if name != "documents"}
             masked = [{**each, "number": "N", "date": ""} for each in documents]
             return {**normalise(rest, names), "documents": normalise(masked, names)}
+        case {"title": _, "since": int()}:
+            # An app has had its title since its key was created.
+            return normalise({**value, "since": "(time)"}, names)
         case {"id": str(review), "rating": _} if review != "N":
             # A product review's id starts with a log index.
             return normalise({**value, "id": "N"}, names)

@@ -73,12 +73,14 @@ class ComparisonTests(SynchronousTestCase):
         self.assertEqual(normalise(form, {"lb0": "26133"}), form)
 
     def test_export_digest(self) -> None:
-        """A digest may name the shop, but must keep the hashes of the fields."""
-        old = {"export_digest": "bzgkphttAttrwkfhvBppvzdnvw"}
+        """A digest may name another shop, but must keep the hashes of the fields."""
+        old = "bzgkphttAttrwkfhvBppvzdnvwyhhkqrtvb"
         new = "dzpfvzhvAttrwkfhvBppvzdnvwyvqgzwndp"
-        self.assertEqual(self.found(old, {"export_digest": new}), [])
-        other = {"export_digest": new.replace("Bpp", "Bqq")}
-        self.assertEqual(self.found(old, other), ["export_digest"])
+        for text in ("{}", '"id","export_digest"\n"mug","{}"\n'):
+            released, today = {"out": text.format(old)}, text.format(new)
+            self.assertEqual(self.found(released, {"out": today}), [])
+            other = {"out": today.replace("Bpp", "Bqq")}
+            self.assertEqual(self.found(released, other), ["out"])
 
     def test_lines(self) -> None:
         """Lines may be added anywhere, and columns at the end of a line."""
