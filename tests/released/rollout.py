@@ -18,7 +18,6 @@ from tests.released.rolling_shop import (
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
-from tests.system.line_clients import ErrorResponse
 
 SETTINGS = f"""{OPERATOR}[shop]
 currency = CHF
@@ -103,7 +102,8 @@ class Rollout:
             cart = guest.call("add_to_cart", {"item": "A", "quantity": 1})
             contact = {"email": "guest@example.org"}
             terms = {"version": cart["version"], "contact": contact}
-            order = _check_out(guest, terms)
+            terms["expected_delivery"] = guest.call("quote")["delivery_digest"]
+            order = guest.call("checkout", terms)
             assert (order["status"], order["total"]) == ("unpaid", 690)
             named = {"order": order["id"]}
             payment = {"amount": 690, "reference": order["id"]}
@@ -122,14 +122,3 @@ class Rollout:
             assert staff.call("get_item", {"item": "A"})["stock"] == STOCK - len(sold)
             eventually(lambda: len(events(staff)) >= 3 * len(sold), "a whole feed")
             assert sorted(order for _, order in events(staff)) == sorted(3 * list(sold))
-
-
-def _check_out(guest: RetryingClient, terms: dict[str, Any]) -> dict[str, Any]:
-    """Check out as the storefront does, which omits what an older balancer refuses."""
-    if digest := guest.call("quote").get("delivery_digest"):
-        try:
-            return guest.call("checkout", {**terms, "expected_delivery": digest})
-        except ErrorResponse as error:
-            if '"expected_delivery"' not in str(error):
-                raise
-    return guest.call("checkout", terms)

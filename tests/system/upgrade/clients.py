@@ -100,27 +100,7 @@ class FailoverClient(TimedClient):
 
 
 class RecordingFailoverClient(FailoverClient, RecordingClient):
-    """A client that also records each attempt.
-
-    The upgrade to 0.14.0 ends the operator's session, so that user logs in again once.
-    """
-
-    _has_logged_in_again = False
-
-    @override
-    def call(
-        self, call: str, args: dict[str, Any] | None = None, **fields: Any
-    ) -> dict[str, Any]:
-        fields.setdefault("key", f"{call}-{self._number}-{next(self._numbers)}")
-        try:
-            return super().call(call, args, **fields)
-        except ErrorResponse as error:
-            is_expected = self.user == "operator" and not self._has_logged_in_again
-            if error.code != "unauthenticated" or not is_expected:
-                raise
-        self._has_logged_in_again, self.session = True, ""
-        self.log_in()
-        return super().call(call, args, **fields)
+    """A client that also records each attempt."""
 
 
 class HttpClient(TimedClient):
