@@ -29,6 +29,7 @@ MISSED_UPLOAD_WARNING: Final = (
 _FIRST_STEP_SECONDS: Final = 8.0
 _NEXT_STEP_SECONDS: Final = 30.0
 _REPLICAS_STOP_SECONDS: Final = 6
+_DEFAULT_STOP_SECONDS: Final = 120
 
 _POLL_SECONDS: Final = 0.1
 
@@ -98,8 +99,7 @@ def _stop_seconds_max() -> int:
     """Return the time after which the service manager kills a stopping process."""
     with suppress(KeyError, ValueError):
         return int(os.environ["CARTNET_STOP_SECONDS"])
-    # The unit files of 0.8.0 and earlier lack that variable, and allow 20 s.
-    return 20 if os.environ.get("SYSTEMD_EXEC_PID") == str(os.getpid()) else 120
+    return _DEFAULT_STOP_SECONDS
 
 
 async def _drain(cluster: Cluster, name: str, clock: IReactorTime) -> None:

@@ -1,6 +1,5 @@
 """A stop waits while its upload makes progress, and marks the folder after a miss."""
 
-import os
 from types import SimpleNamespace
 
 import pytest
@@ -12,7 +11,6 @@ from cartnet.server.last_upload import MISSED_UPLOAD, upload_last_changes
 from tests.shop.memory import counting_bytes, memory_seams
 
 NEVER = 10**6
-OLD_UNIT = {"SYSTEMD_EXEC_PID": "own"}
 
 
 @pytest.mark.parametrize(
@@ -22,16 +20,15 @@ OLD_UNIT = {"SYSTEMD_EXEC_PID": "own"}
         ({}, 0, NEVER, 8),
         ({}, 20, NEVER, 50),
         ({}, NEVER, NEVER, 114),
-        (OLD_UNIT, NEVER, 60, 14),
-        ({"SYSTEMD_EXEC_PID": "0"}, NEVER, 60, 60),
-        (OLD_UNIT | {"CARTNET_STOP_SECONDS": "300"}, NEVER, 200, 200),
+        ({"CARTNET_STOP_SECONDS": "20"}, NEVER, 60, 14),
+        ({"CARTNET_STOP_SECONDS": "300"}, NEVER, 200, 200),
         ({"CARTNET_STOP_SECONDS": "soon"}, NEVER, 60, 60),
     ],
 )
 def test_wait(tmp_path, monkeypatch, variables, stalls_at, done_at, ends_at):
     monkeypatch.delenv("CARTNET_STOP_SECONDS", raising=False)
     for name, value in variables.items():
-        monkeypatch.setenv(name, value.replace("own", str(os.getpid())))
+        monkeypatch.setenv(name, value)
     clock, mark = Clock(), tmp_path / MISSED_UPLOAD
 
     async def statuses(names):
