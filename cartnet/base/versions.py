@@ -5,8 +5,9 @@ only :data:`OLDEST_SERVED` and later. A Raft group moves to a newer version thro
 log entry, once all its members support that version.
 
 A rule whose result has changed asks a gate in :mod:`cartnet.shop.machines.old_rules`.
-Other code that must wait for a rolling upgrade asks a :class:`Capability` declared
-here, which is deleted a release later.
+Any other fallback for the previous release has a :class:`Capability` declared here, and
+both are deleted a release later. A fallback that cannot ask its capability, such as a
+script's, names it in a comment.
 """
 
 from typing import Final, NamedTuple
@@ -99,43 +100,10 @@ class Capability(NamedTuple):
         return version >= self.since
 
 
-FIXED_DECIMAL_POINT: Final = Capability(V15)
-"""The number of decimals cannot change while the shop has prices of its own."""
-
-KEPT_PAYMENT: Final = Capability(V15)
-"""An open shop loses its last way to pay only if the same change chooses none."""
-
-HOME_VAT_RATES: Final = Capability(V15)
-"""A place in the EU's VAT area that has no tax rates is taxed at the shop's own."""
-
-UNANNOUNCED_SALES: Final = Capability(V15)
-"""The product feed announces no sale unless ``sale_notice_days`` is set."""
-
-ITEM_SALES: Final = Capability(V15)
-"""An item can have a sale price of its own, with a start and an end."""
-
-REMOVED_HANDLES_INDEX: Final = Capability(V15)
-"""An index finds removed items by their handle."""
-
-COMMON_PASSWORD_FLAG: Final = Capability(V15)
-"""An account records that its password is common, which withholds its staff rights."""
-
-CHECKED_ORDER_CHANGES: Final = Capability(V15)
-"""The server refuses to cancel a shipped order that has not come back, and to swap in,
-exchange or add items that do not suit the shipping.
+IMPLIED_ORDER_CHECKS: Final = Capability(V16)
+"""A shard takes an absent ``returned`` or ``any_shipping`` for false. An older one
+skips its check unless the balancer sends false.
 """
 
-DEFAULT_WITHDRAWAL_HOLDS: Final = Capability(V15)
-"""A shop that has not chosen a value for ``withdrawal_holds`` has it turned on."""
-
-ACCOUNTS_ORDERS: Final = Capability(V15)
-"""An account has an alias for other shards, and its open orders follow its address."""
-
-DELIVERY_CHECKS: Final = Capability(V15)
-"""A checkout fails if the delivery details differ from those that the customer saw."""
-
-STEPS_TABLE: Final = Capability(V15)
-"""A shard has the table of the steps that orders have yet to take."""
-
-REVOCATIONS_TABLE: Final = Capability(V15)
-"""A group has the table of revocations and erasures."""
+UNVERSIONED_RESPONSES: Final = Capability(V16)
+"""A process decodes ``PaymentState`` and ``ProductPage`` without their ``version``."""

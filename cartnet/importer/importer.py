@@ -154,7 +154,6 @@ class Importer:
         self._progress = progress
         self._shop_id: str | None = None
         self._uses_records = False
-        self._is_upgraded = True
 
     async def run(self, name: str, *, replace: bool, dry_run: bool) -> ImportResult:
         """Import the file, which :func:`read_plan` must have read.
@@ -184,10 +183,6 @@ class Importer:
                     break
                 continue
             except ApiError as error:
-                if self._is_upgraded and "upgrading" in error.details:
-                    # An older process keeps the shop from storing dates and choices.
-                    self._is_upgraded = self.is_adding_stock = False
-                    continue
                 if error.details.get("state") not in _RUNNING:
                     raise
             # The other job may change the catalogue, so compare again afterwards.
@@ -204,9 +199,7 @@ class Importer:
             removed=counts.removed,
             imported=not dry_run,
         )
-        # A file whose dates were left out must apply them when it is imported again.
-        must_record = self._uses_records and self._is_upgraded and not dry_run
-        if must_record and not await self._record_values():
+        if self._uses_records and not dry_run and not await self._record_values():
             notices = (_NOT_RECORDED, *report.notices)
             report = msgspec.structs.replace(report, notices=notices)
         return ImportResult(report, item_count, summary.is_first, counts.revision)
@@ -254,27 +247,10 @@ class Importer:
         return await self._plan.run(ImportPlan.plan_delivery, self._key, found)
 
     async def _identify_shop(self) -> None:
-        """Fetch the shop's id, if the file needs its records or this release's calls.
-
-        It stays unknown until a rolling upgrade has ended. The file is then imported
-        as in the previous release.
-        """
+        """Fetch the shop's id, if the file is an export."""
         may_be_outdated = await self._plan.run(ImportPlan.may_be_outdated)
-        if not (
-            may_be_outdated
-            or await self._plan.run(ImportPlan.has_digests)
-            or await self._plan.run(ImportPlan.has_scheduled_sales)
-            or await self._plan.run(ImportPlan.has_additions)
-        ):
-            return
-        try:
+        if may_be_outdated or await self._plan.run(ImportPlan.has_digests):
             self._shop_id = (await self._send(FIND_LAST_IMPORTS(ids=()))).shop_id
-        except ApiError as error:
-            # The processes of the previous release do not know the call, or its path.
-            is_unknown = error.code in ("bad_request", "not_found")
-            if not (is_unknown or "upgrading" in error.details):
-                raise
-            self._is_upgraded = False
         self._uses_records = may_be_outdated and self._shop_id is not None
 
     async def _fetch_last_imports(self, ids: Sequence[str]) -> None:
@@ -298,7 +274,6 @@ class Importer:
             has_sales,
             shipping_classes,
             self._shop_id,
-            self._is_upgraded,
             home_rates,
         )
         while query is not None:
@@ -449,10 +424,7 @@ class Importer:
             ):
                 encoded: list[Any] = [msgspec.Raw(part.items) for part in parts]
                 await self._send_all([RECORD_LAST_IMPORTS(items=e) for e in encoded])
-        except ApiError as error:
-            # While an older process runs, nothing is recorded, so nothing is outdated.
-            return "upgrading" in error.details
-        except OSError:
+        except ApiError, OSError:
             return False
         return True
 

@@ -58,7 +58,6 @@ from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.interfaces import HostedReplica, Supervisor
 from cartnet.supervisor.lifeline import SUPERVISED
 from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_mismatch
-from cartnet.supervisor.minimum_version import MinimumVersionCheck
 from cartnet.supervisor.periodic_check import PeriodicCheck
 from cartnet.supervisor.shard_admin import ShardAdmin
 from cartnet.supervisor.shard_launcher import ShardLauncher
@@ -185,9 +184,6 @@ def make_service(
     gate = ReleaseGate(
         configuration.topology, shop_clients, environment.clock, health.shard_map
     )
-    if groups is None:  # On PostgreSQL, the migration raises the minimum.
-        minimum = MinimumVersionCheck(gate, environment.clock, logger)
-        _run_while_open(minimum.start, minimum.stop, groups, reactor)
     upgrade = UpgradeAdmin(
         gate,
         shop_clients[configuration.topology.inventory.name],

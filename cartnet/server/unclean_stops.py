@@ -11,6 +11,7 @@ from typing import Any, Final, override
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 
+from cartnet.base import versions
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
@@ -89,7 +90,7 @@ class RunRecorder(PeriodicCheck):
     def _is_void(self, time: int) -> bool:
         """Return whether a recorded time is not about this single server's files."""
         row = read_group_row(self._databases) if self._is_single else None
-        return row is None or row.version < SkipNumbers.since or row.restored_at >= time
+        return row is None or row.version < versions.V15 or row.restored_at >= time
 
     def end(self) -> None:
         """Record a clean stop."""

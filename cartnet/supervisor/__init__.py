@@ -24,6 +24,5 @@ Read in this order::
     membership_admin.py    adds and removes replicas
     shard_admin.py         lists, adds, closes, opens and gives up shards
     upgrade_admin.py       finishes an upgrade
-    minimum_version.py     shuts out the releases before the previous one
     shard_launcher.py      starts this host's replicas of added shards
 """

@@ -5,10 +5,8 @@ from datetime import datetime
 import pytest
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.writer import CsvExport
-from cartnet.replication.objects.group import minimum_version
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 from tests.importer.files import changes, compare, export_csv, items, parse, read
@@ -96,16 +94,6 @@ def test_empty_and_past_cells_of_other_files_keep_the_time(cell) -> None:
     text = f"sku,price,available_from\nvase,9.00,{cell}\n"
 
     assert changes(text, [WAITING]) == [StagedItem("vase")]
-
-
-def test_only_a_future_time_shuts_out_the_previous_release() -> None:
-    shop = ImportingShop(versions.OLDEST_SERVED)
-    inventory = shop.groups["it"]
-
-    shop.import_text(export_csv([PAST], 2))
-
-    assert inventory.query(minimum_version) <= versions.OLDEST_SERVED
-    assert b"available_from" not in b"".join(inventory.entries)
 
 
 def test_the_shop_announces_the_column_and_stores_the_time() -> None:

@@ -2,8 +2,6 @@
 
 import pytest
 
-from cartnet.base import versions
-from cartnet.base.errors import ApiError
 from cartnet.importer.products.edits import make_digest
 from cartnet.importer.writer import CsvExport
 from cartnet.shop.catalogue.details import CHOICES_MAX, TextField
@@ -275,21 +273,6 @@ def test_owners_own_field_is_never_replaced(shop, choices):
 
     assert shop.items == before
     assert "the shop keeps its own" in warnings(report)
-
-
-@pytest.mark.parametrize(("stock", "count"), [("7", 3), ("", 12)])
-def test_shop_that_is_being_upgraded_gets_no_lists(request, stock, count):
-    shop = ImportingShop(versions.V14)
-    request.addfinalizer(shop.stop)
-
-    reports = [shop.import_text(roastery(stock=stock)) for _ in range(2)]
-
-    assert list(fields(shop).values()) == [None] * count
-    for each in reports:
-        assert ("being upgraded" in warnings(each)) == bool(stock)
-        assert "missing variants" not in warnings(each)
-    with pytest.raises(ApiError, match="being upgraded"):
-        shop.import_text(column("label: Grind | choices: Whole; Filter"))
 
 
 def test_column_needs_no_length_beside_choices(shop):

@@ -5,16 +5,13 @@ from datetime import date, datetime
 import pytest
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.importer.fields.context import ImportOptions
 from cartnet.importer.writer import CsvExport
-from cartnet.replication.objects.group import minimum_version
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.details import ScheduledSale
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems
 from tests.importer.files import changes, compare, export_csv, items, parse, read
-from tests.importer.importing_shop import ImportingShop, texts
+from tests.importer.importing_shop import ImportingShop
 
 BERLIN = ImportOptions(timezone="Europe/Berlin")
 
@@ -121,45 +118,6 @@ def test_sale_price_of_zero_ends_the_sale_without_a_regular_price():
     shop.import_text("SKU,sale_price\ntent,0\n")
 
     assert shop.ask("get_item", item="tent")["price"] == 20_000
-
-
-def test_import_at_the_previous_format_logs_nothing_new():
-    shop = ImportingShop(versions.OLDEST_SERVED)
-    shop.import_text(woocommerce())
-    assert shop.items["tent"].price == 10_000
-    export = CsvExport(2, for_editing=True, shop_id="other")
-    shop.import_text(export.format(DescribedItems((replace(TENT, id="hut"),), None)))
-    shop.import_text(woocommerce(end="2030-06-01"))
-    cleared = {"ids": ["tent"], "regular_price": 900, "scheduled_sale": {}}
-    shop.ask("change_items", shop.operator, items=[cleared])
-
-    assert [each.price for each in shop.items.values()] == [10_000, 900]
-    inventory = shop.groups["it"]
-    assert inventory.query(minimum_version) <= versions.OLDEST_SERVED
-    log = b"".join(inventory.entries)
-    assert b"scheduled_sale" not in log
-    assert b"last_imports" not in log
-
-
-def test_running_sale_becomes_the_price_while_an_older_process_runs():
-    class UpgradingShop(ImportingShop):
-        is_upgraded = False
-
-        def ask(self, call, session=None, **args):
-            has_sale = call == "stage_items" and "scheduled_sale" in args["items"][0]
-            if has_sale and not self.is_upgraded:
-                raise still_upgrading("the shop", "an older release still runs")
-            return super().ask(call, session, **args)
-
-    shop = UpgradingShop()
-
-    report = shop.import_text(woocommerce())
-
-    assert shop.items["tent"].price == 10_000
-    assert "until the shop's upgrade has finished" in texts(report)
-    shop.is_upgraded = True
-    shop.import_text(woocommerce())
-    assert shop.items["tent"].scheduled_sale == SALE
 
 
 @pytest.mark.parametrize("separators", [(), (";", ",")])

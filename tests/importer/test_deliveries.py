@@ -6,7 +6,6 @@ from itertools import pairwise
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.importer.fields.context import ImportOptions
@@ -644,14 +643,6 @@ def test_a_workbook_may_show_the_sign_by_its_format(
     with path.open("rb") as file:
         shop.try_import(file, signed_stock="add")
     assert shop.stocks["tea"] == stock
-
-
-def test_nothing_is_added_during_an_upgrade() -> None:
-    shop = Shop(versions.OLDEST_SERVED)
-    shop.import_text(CATALOGUE)
-    report = shop.import_text("SKU,Price,Stock,Add stock\ntea,1.80,7,12\n")
-    assert "until the shop's upgrade has finished" in texts(report)
-    assert (shop.items["tea"].price, shop.stocks["tea"]) == (400, 7)
 
 
 def test_amounts_in_options_are_offered_as_the_net_content(shop) -> None:

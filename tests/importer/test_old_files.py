@@ -9,7 +9,6 @@ from cartnet.base.errors import ApiError
 from cartnet.importer.writer import CsvExport
 from cartnet.replication.objects import group
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.catalogue.results import DescribedItems
 from tests.importer.importing_shop import ImportingShop, texts
 
@@ -132,21 +131,6 @@ def test_lists_and_feeds_set_what_they_say(text):
     shop.edit(price=1500)
     shop.import_text(text)
     assert shop.items["lamp"].price == 2000
-
-
-@pytest.mark.parametrize(
-    "error",
-    [still_upgrading("the shop", "wait"), ApiError("bad_request", "there is no call")],
-)
-def test_import_works_as_before_during_a_rolling_upgrade(error):
-    shop = LampShop(LIST)
-    shop.sell(1)
-    shop.failures = dict.fromkeys(("find_last_imports", "record_last_imports"), error)
-
-    report = shop.import_text(shopify())
-
-    assert shop.lamp == (2000, None, 3)
-    assert "could not record" not in texts(report)
 
 
 def test_failure_to_record_is_reported_with_the_import():

@@ -2,7 +2,7 @@
 
 import ast
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -23,10 +23,28 @@ READERS_OF_OLD_DATA: Final = {
     "replication.storage.digest": "Stored logs hold digests at fixed intervals.",
     "replication.storage.owner": "Old files do not record their group's members.",
     "replication.storage.recovery": "Old files do not record their group's members.",
-    "shop.settings.rules": "`first_version` decides the default notice of sales.",
+    "server.unclean_stops": "Releases before 0.14.0 left the marker of a run alone.",
+    "shop.accounts.rules": "`first_version` decides whether sessions may be unchecked.",
     "shop.settings.shop_currency": "`first_version` decides a currency's decimals.",
+    "tools.backup.copy": "Old files do not heed the marker that skips numbers.",
 }
 """The modules outside the rules that name an old format, with the reasons."""
+
+REFUSAL_READERS: Final = {
+    "cartnet/shop/api/errors.py": "It builds the refusal.",
+    "cartnet/shop/checkout/failures.py": "A refusal is no fault of the shop.",
+    "cartnet/shop/kept_orders/rules.py": "A rule refuses in this way.",
+    "cartnet/tools/operator_client.py": "It does not retry after a refusal.",
+    "cartnet/web/files/shop_client.py": "It does not retry after a refusal.",
+}
+"""The files that handle every release's refusals alike, with the reasons."""
+
+REFUSAL: Final = re.compile(
+    r"""["']upgrading["']|\.upgrading\b|upgraded: omit|has no argument ["']\(?\w"""
+)
+"""Matches code that tells the refusal of a newer call or argument from other errors."""
+
+CAPABILITY: Final = re.compile(r"\bversions\.([A-Z][A-Z0-9_]*)\b")
 
 
 class Name(NamedTuple):
@@ -106,6 +124,42 @@ def find_outside_rules(pattern: str) -> list[Name]:
     return [name for name in found if name not in find_rules_and_helpers()]
 
 
+@cache
+def read_sources() -> dict[str, str]:
+    """Return the text of each file that could hold a fallback, by its path."""
+    patterns = "cartnet/**/*.py", "web_console/js/**/*.js", "deploy/**/*"
+    return {
+        path.relative_to(TOP).as_posix(): path.read_text("utf-8")
+        for pattern in patterns
+        for path in sorted(TOP.glob(pattern))
+        if path.is_file()
+    }
+
+
+def list_capabilities() -> dict[str, Capability]:
+    return {k: v for k, v in vars(versions).items() if isinstance(v, Capability)}
+
+
+def find_capability_faults(
+    declared: Mapping[str, Capability], sources: Mapping[str, str]
+) -> Iterator[str]:
+    """Yield each expired, unknown or unused capability, and each unnamed fallback."""
+    unused = dict(declared)
+    for path, text in sources.items():
+        names = sorted(set(CAPABILITY.findall(text)))
+        for name in names:
+            unused.pop(name, None)
+            if name in declared and declared[name].since <= OLDEST_SERVED:
+                yield f"{path}: {name} has expired"
+            elif name not in declared and not hasattr(versions, name):
+                yield f"{path}: {name} is not declared"
+        is_named = any(name in declared for name in names)
+        if REFUSAL.search(text) and not is_named and path not in REFUSAL_READERS:
+            yield f"{path}: its fallback names no capability"
+    for name in unused:
+        yield f"no fallback names {name}"
+
+
 def test_only_rules_and_their_helpers_ask_a_gate() -> None:
     assert find_outside_rules(r"\bold_rules\.[A-Z]") == []
 
@@ -119,10 +173,34 @@ def test_only_rules_and_readers_of_old_data_name_an_old_format() -> None:
     assert modules == READERS_OF_OLD_DATA.keys()
 
 
-def test_no_capability_has_expired() -> None:
-    declared = [e for e in vars(versions).values() if isinstance(e, Capability)]
+def test_each_fallback_has_a_capability_that_has_not_expired() -> None:
+    assert list(find_capability_faults(list_capabilities(), read_sources())) == []
 
-    assert [each for each in declared if each.since <= OLDEST_SERVED] == []
+
+def test_each_listed_file_reads_refusals() -> None:
+    assert [e for e in REFUSAL_READERS if not REFUSAL.search(read_sources()[e])] == []
+
+
+NAMED: Final = "// For `versions.WRAPS`.\nif (error.details.upgrading) omit();"
+
+
+@pytest.mark.parametrize(
+    ("since", "text", "faults"),
+    [
+        (OLDEST_SERVED + 1, NAMED, []),
+        (OLDEST_SERVED, NAMED, ["a: WRAPS has expired"]),
+        (None, "# For `versions.WRAPS`.", ["a: WRAPS is not declared"]),
+        (OLDEST_SERVED + 1, "versions.NEWEST", ["no fallback names WRAPS"]),
+        (None, '"upgrading" in error.details', ["a: its fallback names no capability"]),
+        (None, '/has no argument "wrap/', ["a: its fallback names no capability"]),
+    ],
+)
+def test_faults_of_capabilities_are_found(
+    since: int | None, text: str, faults: list[str]
+) -> None:
+    declared = {} if since is None else {"WRAPS": Capability(since)}
+
+    assert list(find_capability_faults(declared, {"a": text})) == faults
 
 
 @pytest.mark.parametrize("kind", [Needs, Omittable])

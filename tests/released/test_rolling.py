@@ -6,15 +6,11 @@ import pytest
 
 from cartnet.base.versions import OLDEST_SERVED
 from tests.postgres.server import Server
-from tests.released import LATEST, source
 from tests.released.rolling_shop import (
     ONE_REPLICA_EACH,
     database_minimums,
     replace_host,
     replica_minimums,
-    start,
-    start_replicas,
-    wait_until_started,
 )
 from tests.released.rollout import SETTINGS, Rollout
 from tests.system.clusters import temporary_cluster
@@ -77,29 +73,4 @@ def test_postgresql(minimum: int, tmp_path: Path, server: Server) -> None:
                 rollout.wait_for_sales()
 
         rollout.verify()
-        cluster.stop()
-
-
-def test_web_server_raises_the_minimum_version(tmp_path: Path) -> None:
-    """The previous release's leaders do not. A group that was down follows later."""
-    with temporary_cluster(
-        tmp_path / "cluster", ONE_REPLICA_EACH, console=True
-    ) as cluster:
-        start_replicas(cluster, "others", "lb0", "it0", code=source(LATEST))
-        start_replicas(cluster, "shard", "s1r0", code=source(LATEST))
-        wait_until_started(cluster, "others", "shard")
-        assert replica_minimums(cluster) == {0}
-        cluster.stop("shard")
-
-        start(cluster, "web", "--role", "console", "--admin", "none")
-
-        eventually(
-            lambda: replica_minimums(cluster, "lb0", "it0") == {OLDEST_SERVED},
-            "the running groups have the minimum",
-        )
-        start_replicas(cluster, "shard", "s1r0", code=source(LATEST))
-        wait_until_started(cluster, "shard")
-        eventually(
-            lambda: replica_minimums(cluster) == {OLDEST_SERVED}, "the shard has it too"
-        )
         cluster.stop()

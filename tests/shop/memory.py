@@ -8,11 +8,9 @@ that it keeps the contract of :class:`~cartnet.replication.objects.store.Store`.
 import hashlib
 import itertools
 from collections.abc import Callable
-from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from random import Random
 from typing import Any, cast
-from unittest.mock import patch
 
 import msgspec
 from twisted.internet.defer import Deferred, execute, fail, succeed
@@ -23,12 +21,11 @@ from cartnet.base import versions
 from cartnet.base.environment import Disk, Environment, Network
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
-from cartnet.base.versions import OLDEST_SERVED
 from cartnet.replication.cluster.topology import Group, Kind, group_of_addresses
 from cartnet.replication.objects.commands import Command, TimestampedCommand
 from cartnet.replication.objects.group import require_version
 from cartnet.replication.objects.machine import CommandResult
-from cartnet.replication.objects.store import ClientProcess, Versions
+from cartnet.replication.objects.store import Versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica.interfaces import RequestHandler
 from cartnet.replication.storage import apply
@@ -323,11 +320,3 @@ class MemoryLog:
         self.is_stale_leader = False
         for calls in self.calls:
             calls.on_step_down()
-
-
-def older_web_server() -> AbstractContextManager[object]:
-    """Return a context in which every store reports a client of the last release."""
-    older = (ClientProcess("console", "127.0.0.1", OLDEST_SERVED),)
-    return patch.object(
-        MemoryLog, "versions", lambda store: Versions(store.version, 0, older)
-    )

@@ -103,8 +103,7 @@ class UploadTests(SynchronousTestCase):
         """It ends only when the administrator acts."""
         refusal = error("unavailable", upgrading=True)
         with self.assertRaisesRegex(ToolError, "nothing was imported$"):
-            # The second attempt leaves out what an older process cannot store.
-            self.upload(FakeShop(refusal, refusal))
+            self.upload(FakeShop(refusal))
         self.assertEqual(self.paused, [])
 
     def test_lost_connection(self) -> None:

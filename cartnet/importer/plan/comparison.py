@@ -133,10 +133,8 @@ class Comparison:
     :param tax_classes: the classes for which the shop has a rate.
     :param protected_ids: a sheet's name for each id that must not be removed.
     :param has_sales: whether the shop has any sale, even one that has not started.
-    :param shop_id: the shop's id. It is None if the file does not need it, or if the
-        shop cannot yet record imports.
+    :param shop_id: the shop's id. It is None if the file does not need it.
     :param now: the Unix time for which the file's sales are compared.
-    :param is_upgraded: whether the shop can store sales with dates, and choices.
     :ivar left_out: the valid rows that give no item.
     :ivar wrongly_removed: such an id that the file would remove, and its sheet's name.
     """
@@ -159,11 +157,9 @@ class Comparison:
         shop_id: str | None,
         removed: RemovedItems,
         now: int,
-        is_upgraded: bool,
     ) -> None:
-        self._is_upgraded = is_upgraded
         self.old_cells = OldCells(parsed, scratch)
-        self.delivery = Delivery(parsed, is_upgraded=is_upgraded)
+        self.delivery = Delivery(parsed)
         self._drops_old_cells = shop_id is not None
         self.prices = PriceChanges(parsed, decimals)
         self.wrongly_removed: tuple[str, str] | None = None
@@ -190,7 +186,7 @@ class Comparison:
         self._decimals = decimals
         self._reads_all = reads_all or protected_ids is not None
         self._survey = survey
-        self._source = OptionItems(parsed, survey, scratch, is_upgraded=is_upgraded)
+        self._source = OptionItems(parsed, survey, scratch)
         self.left_out = self._source.left_out
         self._items = copies.apply(iter(self._source))
         self._spellings = OptionSpellings()
@@ -409,7 +405,7 @@ class Comparison:
         item = self._keep_tracking(row, old, item)
         if self._drops_old_cells:
             item = self.old_cells.drop(row, old, item)
-        item = self._checker.update_sale(row, item, is_upgraded=self._is_upgraded)
+        item = self._checker.update_sale(item)
         item = self._offer_net_content(row, old, item)
         changes = changed_fields(old, item)
         if old is not None and "price" in changes and self._matches_chosen_names:

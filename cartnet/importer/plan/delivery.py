@@ -81,11 +81,6 @@ _REPEATED: Final = Note(
     "The file's quantities may be a delivery, which would add up the rows of {items}",
     is_warning=True,
 )
-_UPGRADING: Final = Note(
-    "Deliveries are left out until the shop's upgrade has finished. Import the file"
-    " again then, to add the stock of {items}",
-    is_warning=True,
-)
 _SPLIT: Final = Note(
     "Nothing is added to {items}, because one row stands for several variants. Give"
     " each variant a row with its own SKU",
@@ -196,15 +191,11 @@ class Additions(NamedTuple):
 
 
 class Delivery:
-    """Collects a file's additions, and compares them with the shop's recent ones.
+    """Collects a file's additions, and compares them with the shop's recent ones."""
 
-    :param is_upgraded: whether the shop can add a delivery.
-    """
-
-    def __init__(self, parsed: ParsedFile, *, is_upgraded: bool) -> None:
+    def __init__(self, parsed: ParsedFile) -> None:
         self.findings = Findings(parsed)
         self._parsed = parsed
-        self._is_upgraded = is_upgraded
         self._doubtful_columns = list(map(_find_doubtful_columns, parsed.tables))
         self._lines: dict[str, _Line] = {}
         self._zeros: list[_Line] = []
@@ -216,16 +207,12 @@ class Delivery:
         self._is_retry = False
         self._refusal: Remark | None = None
 
-    @property
-    def _has_column(self) -> bool:
-        """True if the file has the column ``add_stock``, and the shop is upgraded."""
-        return self._parsed.has_column_of_additions and self._is_upgraded
-
     def keep_stock(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> StagedItem:
         """Drop the stock beside a column of additions, as it would undo later sales."""
-        if not (self._has_column and old and old.track_stock) or item.stock is None:
+        has_column = self._parsed.has_column_of_additions
+        if not (has_column and old and old.track_stock) or item.stock is None:
             return item
         edits = self._parsed.edits.get(str(row))
         if item.stock != old.stock and (edits is None or "stock" in edits):
@@ -305,8 +292,6 @@ class Delivery:
             self._keep(line)
 
     def _obstacle(self, line: _Line, old: DescribedItem | None) -> Note | None:
-        if not self._is_upgraded:
-            return _UPGRADING
         if self._parsed.table.id_of(line.row) != line.outcome.id:
             return _SPLIT
         if line.outcome.stock == STOCK_MAX:

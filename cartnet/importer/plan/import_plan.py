@@ -155,12 +155,6 @@ class ImportPlan:
             return False  # A WordPress export supplies nothing but slugs.
         return self.parsed.has_tax or bool(self.parsed.shipping_classes)
 
-    def has_scheduled_sales(self) -> bool:
-        return not self._slugs and self.parsed.has_scheduled_sales
-
-    def has_additions(self) -> bool:
-        return not self._slugs and self.parsed.has_additions
-
     def has_digests(self) -> bool:
         """Return whether the file is an export for editing."""
         tables = () if self._slugs else self.parsed.tables
@@ -196,7 +190,6 @@ class ImportPlan:
         has_sales: bool = False,
         shipping_classes: Sequence[str] = (),
         shop_id: str | None = None,
-        is_upgraded: bool = True,
         home_rates: HomeRates | None = None,
     ) -> tuple[Query, int]:
         """Start comparing afresh. Return the first query and the number of items.
@@ -204,7 +197,7 @@ class ImportPlan:
         :param tax_classes: the classes for which the shop has a rate.
         :param has_sales: whether the shop has any sale.
         :param shipping_classes: the classes that the shop's shipping methods name.
-        :param shop_id: see :class:`Comparison`, also for ``is_upgraded``.
+        :param shop_id: see :class:`Comparison`.
         """
         self._parts = iter(())
         if self._slugs:
@@ -230,7 +223,6 @@ class ImportPlan:
             shop_id=shop_id,
             removed=self._removed,
             now=self._now,
-            is_upgraded=is_upgraded,
         )
         self._comparison = self._make_comparison()
         return Query(), self.parsed.item_count

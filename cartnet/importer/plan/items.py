@@ -157,11 +157,6 @@ _ZERO_LEFT_OUT: Final = _ZERO_IGNORED._replace(
 _SCHEDULED: Final = Note(
     "The sale of {items} starts and ends by itself, on the dates in the file"
 )
-_UNSCHEDULED: Final = Note(
-    "The dates of sales are left out until the shop's upgrade has finished. Import the"
-    " file again then, so that the sale of {items} starts and ends by itself",
-    is_warning=True,
-)
 _PREORDER_STOCK: Final = Note(
     "A pre-order's stock must exclude the units that wait in orders, or they are sold"
     " twice. The file sets the stock of {items} on pre-order",
@@ -236,8 +231,7 @@ class ItemChecker:
     def may_bring_back(self, row: int) -> bool:
         """Return whether a row may add an item that the shop has removed.
 
-        An export without a valid digest is taken for this shop's own. Until a rolling
-        upgrade has ended, the shop's id is unknown, and every row may.
+        An export without a valid digest is taken for this shop's own.
         """
         return (
             not (self._own_hash and self._parsed.header_at(row).is_own_export)
@@ -342,24 +336,11 @@ class ItemChecker:
             self.findings.add(_HOME_RATE._replace(is_warning=True), row, name)
         return replace(item, tax="", tax_class=name)
 
-    def update_sale(
-        self, row: int, item: StagedItem, *, is_upgraded: bool
-    ) -> StagedItem:
-        """Return an item with its sale as the shop would store it now.
-
-        :param is_upgraded: False during a rolling upgrade. A running sale then becomes
-            the price, as in the previous release.
-        """
+    def update_sale(self, item: StagedItem) -> StagedItem:
+        """Return an item with its sale as the shop would store it now."""
         if not item.scheduled_sale:
             return item
-        sale = item.scheduled_sale.at(self._now)
-        if is_upgraded or not sale:
-            return replace(item, scheduled_sale=sale)
-        self.findings.add(_UNSCHEDULED, row)
-        item = replace(item, scheduled_sale=None)
-        if sale.starts_at is None and item.price is not None:
-            return replace(item, price=sale.price, compare_at_price=item.price)
-        return item
+        return replace(item, scheduled_sale=item.scheduled_sale.at(self._now))
 
     def _merge_text_field(self, row: int, old: TextField, new: TextField) -> TextField:
         """Return the text field that a row asks for, if its item has one already."""

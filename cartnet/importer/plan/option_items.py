@@ -38,11 +38,6 @@ _LISTED: Final = Note(
     "Where a variation stands for any value of an attribute, customers choose one from"
     " a list. All values share the row's price and stock, for {items}"
 )
-_NOT_LISTED: Final = Note(
-    "Customers cannot make the choices of {items} yet, because the shop is being"
-    " upgraded. Import the file again afterwards",
-    is_warning=True,
-)
 _REPEATED_CHOICES: Final = Note(
     "Other variations already stand for the same choices, so the import leaves out"
     " {items}, with the price and stock. If they are different goods, give each its own"
@@ -111,19 +106,12 @@ _VARIANT_FIELDS: Final = (
 class OptionItems:
     """The items to compare with the shop. Several of them may come from one row.
 
-    :param is_upgraded: whether the shop can store a text field with choices.
     :ivar left_out: the valid rows that give no item.
     """
 
     def __init__(
-        self,
-        parsed: ParsedFile,
-        survey: OptionSurvey,
-        scratch: Connection,
-        *,
-        is_upgraded: bool,
+        self, parsed: ParsedFile, survey: OptionSurvey, scratch: Connection
     ) -> None:
-        self._is_upgraded = is_upgraded
         self.findings = Findings(parsed)
         self.left_out = Sample[Remark]()
         self._parsed = parsed
@@ -217,10 +205,6 @@ class OptionItems:
             existing = self._survey.variants_of(item.item)
             was_split = existing or (reading.can_split and state is State.SPLIT)
             is_listed = reading.prefers_field and not was_split
-            if is_listed and not self._is_upgraded:
-                is_listed = False
-                if not reading.can_split:
-                    self.findings.add(_NOT_LISTED, row)
             is_split = reading.can_split and not self._survey.keeps_options(state)
             if not (is_listed or is_split):
                 continue

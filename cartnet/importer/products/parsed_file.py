@@ -105,7 +105,6 @@ class ParsedFile:
         self.has_column_of_additions = False
         self.has_additions = False
         self.has_rows_without_digest = False
-        self.has_scheduled_sales = False
         self.shipping_classes: set[str] = set()
         self.has_option_readings = False
         self.item_rows = 0

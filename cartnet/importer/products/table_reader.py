@@ -369,7 +369,6 @@ class TableReader:
         elif item is not None:
             self._add_units(position, units)
             parsed.has_tax |= bool(item.tax_class or item.tax)
-            parsed.has_scheduled_sales |= bool(item.scheduled_sale)
             if item.shipping_class and len(parsed.shipping_classes) < _CLASSES_KEPT:
                 parsed.shipping_classes.add(item.shipping_class)
             parsed.lost_addresses.record_if_lost(item_row, item.handle, self._header)

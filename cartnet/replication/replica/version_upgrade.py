@@ -76,7 +76,7 @@ class VersionUpgrader:
         """True if the group refuses every release before the previous one.
 
         Some rules refuse features until it does. Only a leader waits for this, because
-        a leader that runs the previous release does not raise the minimum by itself.
+        a leader that runs the previous release does not raise the minimum this far.
         """
         return self.minimum_version >= versions.OLDEST_SERVED
 

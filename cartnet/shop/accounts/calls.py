@@ -33,7 +33,7 @@ from cartnet.shop.accounts.totp.codes import is_recovery_code
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.addresses.calls import check_email
 from cartnet.shop.addresses.mail_addresses import is_address
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, describe_type
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -61,7 +61,6 @@ from cartnet.shop.api.identity import (
     IdentityArgs,
     OwnAccount,
 )
-from cartnet.shop.api.preconditions import ExpectedVersion, IfAbsent
 from cartnet.shop.sessions.users import OPERATOR
 
 TOKEN_DAYS_DEFAULT: Final = 365
@@ -188,7 +187,7 @@ class DeleteAccountArgs(ConfirmedAccountArgs, frozen=True):
     shards refuse, now that they have erased its orders.
     """
 
-    fenced_ticket: Annotated[Trusted[int] | None, Omittable(versions.V15)] = None
+    fenced_ticket: Trusted[int] | None = None
 
 
 class ChangeAccountArgs(ConfirmedAccountArgs, frozen=True, kw_only=True):
@@ -254,8 +253,8 @@ class PutStaffArgs(Arguments, frozen=True):
     user: Logged[SingleLine]
     rights: Logged[RightsOrEmpty]
     created_at: Trusted[Timestamp] = 0
-    if_absent: IfAbsent = None
-    expected_version: ExpectedVersion = None
+    if_absent: Flag | None = None
+    expected_version: Total | None = None
 
 
 class CreateTokenArgs(Arguments, frozen=True):

@@ -7,11 +7,10 @@ from urllib.parse import quote
 from msgspec.structs import asdict, replace
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
 from cartnet.config.shop import ShopConfig
-from cartnet.replication.objects.group import time_at, writers_version
+from cartnet.replication.objects.group import time_at
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import calls, email_lookup, shard_rules
 from cartnet.shop.accounts import rules as accounts
@@ -141,7 +140,7 @@ class CommonAccountHandlers:
 
         def describe(tables: Tables) -> OwnAccount:
             details = accounts.to_response(tables, account, time_at(tables, now))
-            is_unchecked = is_own and accounts.needs_password_check(tables, account)
+            is_unchecked = is_own and accounts.may_have_old_sessions(tables, account)
             return OwnAccount(
                 **asdict(details),
                 common_password=is_own and bool(account.common_password),
@@ -171,7 +170,7 @@ class CommonAccountHandlers:
             password_hash=await self._logins.hash_password(context, args.new_password),
             was=account.password_hash,
             session=self._dispatcher.session_hash(context),
-            is_common=is_common and await self._logins.can_flag_password(context),
+            is_common=is_common,
         )
         details = await self._dispatcher.propose(command, context.deadline)
         return OwnAccount(**asdict(details), common_password=command.is_common)
@@ -323,8 +322,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         """Change the open orders, and then the account, if it still has its address."""
         args, dispatcher = context.args, self._dispatcher
         command = ChangeAccount(account.username, args.email)
-        writers = await dispatcher.read_linearizable(context, writers_version)
-        if args.email and versions.ACCOUNTS_ORDERS.is_available(writers):
+        if args.email:
             await self._correct_orders(
                 context, account.username, account.email, args.email, args.by
             )

@@ -5,10 +5,9 @@ from functools import partial
 from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.rate_limit import LogRateLimit
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at, writers_version
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
@@ -108,7 +107,7 @@ class Logins:
             new_hash,
             seconds,
             code,
-            is_common=common and await self.can_flag_password(context),
+            is_common=common,
             is_first_check=is_first_check,
         )
         try:
@@ -132,11 +131,6 @@ class Logins:
         """Return whether a password is common. The configured one never is."""
         common = await self._dispatcher.environment.in_thread(is_common, password)
         return common and password != self._configured
-
-    async def can_flag_password(self, context: RequestContext) -> bool:
-        """Return whether the group's format can record that a password is common."""
-        version = await self._dispatcher.read_linearizable(context, writers_version)
-        return versions.COMMON_PASSWORD_FLAG.is_available(version)
 
     def make_code_attempt(self, context: RequestContext, code: str) -> CodeAttempt:
         """Prepare the code of a second factor for the state machine to check."""
@@ -256,7 +250,7 @@ class Logins:
 def _find_account(tables: Tables, username: str) -> tuple[AccountRow | None, bool]:
     """Return an account, and whether this login is the first to check its password."""
     account = accounts.find(tables, username)
-    return account, bool(account and accounts.needs_password_check(tables, account))
+    return account, bool(account and accounts.may_have_old_sessions(tables, account))
 
 
 def _login_attempt(

@@ -21,7 +21,6 @@ from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.accounts.rules import (
     find,
     may_have_old_sessions,
-    needs_password_check,
 )
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.sessions.tables import SessionRow
@@ -255,18 +254,10 @@ def _find_operator(tables: Tables) -> AccountRow | None:
 
 
 def _find_unchecked_operator(tables: Tables) -> AccountRow | None:
-    """Return the operator's account if its sessions predate the check of its password.
-
-    :raises ApiError: while the previous release can still open such sessions.
-    """
+    """Return the operator's account if its sessions predate the password's check."""
     account = _find_operator(tables)
     if account is None or not may_have_old_sessions(tables, account):
         return None
-    if not needs_password_check(tables, account):
-        raise ApiError(
-            "unavailable",
-            "the operator's password cannot be checked until the upgrade is finished",
-        )
     has_sessions = tables.select(SessionRow, "username = ? LIMIT 1", OPERATOR)
     return account if has_sessions else None
 

@@ -17,9 +17,7 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import AccountRow
@@ -56,8 +54,6 @@ def with_shard(account: AccountRow, shard: str) -> AccountRow:
 
 def find_by_alias(tables: Tables, alias: str) -> AccountRow | None:
     """Return the account that has an alias, if this is its own shard."""
-    if not versions.ACCOUNTS_ORDERS.is_available(group.version(tables)):
-        return None
     return next(iter(tables.select(AccountRow, "alias = ?", alias)), None)
 
 
@@ -87,7 +83,7 @@ def unavailable_without_balancer(fenced_ticket: int | None) -> Iterator[None]:
     """Raise ``unavailable`` if other shards must change, and the caller cannot do that.
 
     :param fenced_ticket: The call's argument. It is None if the call was sent straight
-        to the shard, or by a balancer of the previous release.
+        to the shard.
     """
     try:
         yield
@@ -96,6 +92,5 @@ def unavailable_without_balancer(fenced_ticket: int | None) -> Iterator[None]:
             raise
         raise ApiError(
             "unavailable",
-            "This account has orders on other shards. Send the call to a balancer that"
-            " runs the current release.",
+            "This account has orders on other shards. Send the call to a balancer.",
         ) from None

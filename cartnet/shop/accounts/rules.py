@@ -163,14 +163,7 @@ def may_have_old_sessions(tables: Tables, account: AccountRow) -> bool:
     """Return whether an account's sessions may predate the check of its password."""
     if account.is_checked or is_guest(account.username):
         return False
-    return not versions.COMMON_PASSWORD_FLAG.is_available(group.first_version(tables))
-
-
-def needs_password_check(tables: Tables, account: AccountRow) -> bool:
-    """Return whether an account may have old sessions, and a login can now flag it."""
-    if not may_have_old_sessions(tables, account):
-        return False
-    return versions.COMMON_PASSWORD_FLAG.is_available(group.writers_version(tables))
+    return group.first_version(tables) < versions.V15
 
 
 def open_session(

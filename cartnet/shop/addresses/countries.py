@@ -173,20 +173,14 @@ def find_iso_region(country: str, iso_code: str) -> str | None:
     return _load(country).iso_regions.get(iso_code) if iso_code else None
 
 
-def format_address(address: PostalAddress, is_legacy: bool = False) -> str:
-    """Format an address for a parcel, without the recipient's name.
-
-    :param is_legacy: Whether to print the region's code instead of its name, as release
-        0.6.0 did. The idempotency keys that it stored contain a hash of that text.
-    """
+def format_address(address: PostalAddress) -> str:
+    """Format an address for a parcel, without the recipient's name."""
     country = _load(address.country)
-    printed, separators = address, " ,-"
-    if not is_legacy:
-        region = _printed_region(address)
-        repeats_town = (region or "").casefold() == (address.city or "").casefold()
-        if repeats_town and any(map(_TOWN_THEN_REGION.search, country.layout)):
-            region = None
-        printed, separators = replace(address, region=region), " ,-/"
+    region = _printed_region(address)
+    repeats_town = (region or "").casefold() == (address.city or "").casefold()
+    if repeats_town and any(map(_TOWN_THEN_REGION.search, country.layout)):
+        region = None
+    printed = replace(address, region=region)
 
     def fill(placeholder: re.Match[str]) -> str:
         names = _FIELDS_BY_PLACEHOLDER.get(placeholder[1], ())
@@ -194,7 +188,7 @@ def format_address(address: PostalAddress, is_legacy: bool = False) -> str:
         return "\n".join(filter(None, values))
 
     lines = [
-        _PLACEHOLDER.sub(fill, line).strip(separators)
+        _PLACEHOLDER.sub(fill, line).strip(" ,-/")
         for line in country.layout
         # Leave out a line whose fields are all empty, even if it has fixed text.
         if "%" not in line or any(map(fill, _PLACEHOLDER.finditer(line)))

@@ -8,7 +8,6 @@ Read in this order::
     annotations.py        annotations of arguments, such as trusted or safe to log
     arguments.py          helpers for defining and describing arguments
     argument_versions.py  the format version that a request's arguments need
-    preconditions.py      the arguments that make a write conditional
     decoder.py            decodes and validates arguments
     calls.py              the calls that belong to no feature
     identity.py           the calls that identify a caller

@@ -15,7 +15,7 @@ from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.commands import Command, CommandRejected
-from cartnet.replication.objects.group import time_at, writers_version
+from cartnet.replication.objects.group import time_at
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.store import Store, Versions
 from cartnet.replication.objects.tables import Tables
@@ -328,15 +328,6 @@ class Dispatcher:
         return await self.wait_until(
             context.deadline, self.store.read(query), read_timed_out
         )
-
-    async def may_have_older_clients(self, context: RequestContext) -> bool:
-        """Return whether a process of the previous release may still be taking calls.
-
-        A Raft group knows its clients. On PostgreSQL, the upgrade must be finished.
-        """
-        if self.store.versions().older_clients:
-            return True
-        return await self.read_linearizable(context, writers_version) < versions.NEWEST
 
     async def read_response[T](
         self, context: RequestContext, query: Callable[[Tables], T]

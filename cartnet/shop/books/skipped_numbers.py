@@ -2,7 +2,6 @@
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_PER_DAY_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
@@ -20,7 +19,6 @@ class SkipNumbers(Command, frozen=True, tag="skip_numbers"):
         sold from another copy of the data since.
     """
 
-    since = versions.V15
     locks = (Lock.BOOKS, Lock.SETTINGS)
 
     last_run: int

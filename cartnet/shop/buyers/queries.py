@@ -31,7 +31,6 @@ from cartnet.shop.orders.tables import (
     IS_TEST_PAYMENT,
     PAYMENT_METHOD,
     OrderRow,
-    trial_column,
 )
 from cartnet.shop.sessions.users import GUEST_PREFIX
 lazy from cartnet.shop.buyers import calls
@@ -56,7 +55,7 @@ ORDER BY placed_at DESC, log_index DESC LIMIT ?"""
 _IS_PAID: Final = f"""status IS NULL AND COALESCE(
   (SELECT CASE WHEN {IS_TEST_ORDER} OR {IS_TEST_PAYMENT} THEN FALSE ELSE TRUE END
     FROM payments AS p WHERE p.log_index = orders.log_index),
-  {{is_trial}} = 0 AND {PAYMENT_METHOD} IS NULL)"""
+  is_trial = 0 AND {PAYMENT_METHOD} IS NULL)"""
 
 _SOURCE: Final = f"""placed_at, log_index, contact,
   CASE WHEN {{is_mentioned}} THEN 1 ELSE 0 END, CASE
@@ -162,7 +161,7 @@ def _list_matches(
     own_id = group.group_id(tables) or ""
     indexes, end = slices.read(tables, [], {"TRUE": may_mention(search.text)}, before)
     among = padded(indexes or [0])
-    source = _SOURCE.format(is_mentioned=search.sql, is_trial=trial_column(tables))
+    source = _SOURCE.format(is_mentioned=search.sql)
     tables.cursor.execute(
         f"SELECT {source}, buyer_email FROM orders"
         f" WHERE log_index IN ({', '.join('?' * len(among))})",
@@ -190,7 +189,7 @@ def list_orders(tables: Tables, args: calls.BuyerOrdersArgs) -> BuyerOrders:
     own_id, after, search = group.group_id(tables) or "", args.after, _Search(args.text)
     orders: list[BuyerOrder] = []
     sources, last_matches, size, is_full = defaultdict(list), {}, 0, False
-    sql = _OF_BUYER.format(is_mentioned=search.sql, is_trial=trial_column(tables))
+    sql = _OF_BUYER.format(is_mentioned=search.sql)
     for email in args.emails:
         limit = _ORDERS_PER_READ - len(orders)
         tables.cursor.execute(sql, (*search.values, email, *after, limit))

@@ -11,7 +11,6 @@ from typing import Annotated, Final
 import msgspec
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.limits import STOCK_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
@@ -135,7 +134,6 @@ class AddDelivery(KeyedCommand, frozen=True, tag="add_delivery"):
     """
 
     call = "add_delivery"
-    since = versions.V15
     locks = CHANGES_ANY_ITEM
 
     batch: str
@@ -266,7 +264,6 @@ FIND_DELIVERED_LINES: Final = Call(
     right="catalogue",
     is_large=True,
     group="inventory",
-    since=versions.V15,
 )
 
 ADD_DELIVERY: Final = Call(

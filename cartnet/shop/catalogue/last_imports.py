@@ -10,7 +10,6 @@ from typing import Annotated, Final
 import msgspec
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.limits import ITEM_IDS_MAX
 from cartnet.replication.objects.group import original_id
 from cartnet.replication.objects.layout import stored
@@ -75,7 +74,6 @@ class RecordLastImports(KeyedCommand, frozen=True, tag="record_last_imports"):
     """
 
     call = "record_last_imports"
-    since = versions.V15
     locks = (Lock.CATALOGUE,)
 
     items: tuple[LastImport, ...]
@@ -128,7 +126,6 @@ FIND_LAST_IMPORTS: Final = Call(
     is_large=True,
     group="inventory",
     query=lambda tables, args: find(tables, args.ids),
-    since=versions.V15,
 )
 
 RECORD_LAST_IMPORTS: Final = Call(

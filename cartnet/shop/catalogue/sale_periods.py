@@ -30,8 +30,7 @@ class SalePeriods:
         self._at = cache(partial(sale_prices.schedule, tables))
 
     def _is_public(self, starts_at: int) -> bool:
-        days = self._notice_days
-        return days is None or starts_at <= self._now + days * _DAY_SECONDS
+        return starts_at <= self._now + self._notice_days * _DAY_SECONDS
 
     def find(self, row: ItemRow) -> SalePeriod | None:
         """Return the period of a stored item, or None if no sale will reduce it."""

@@ -11,8 +11,6 @@ from typing import Final
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import CacheView, Tables
 from cartnet.shop.catalogue import fields, price_history
 from cartnet.shop.catalogue.commands import StagedItem
@@ -180,14 +178,12 @@ def has_search_fields(tables: Tables) -> bool:
 
 def has_scheduled_sales(tables: Tables) -> bool:
     """Return whether an item may have a sale of its own."""
-    is_possible = versions.ITEM_SALES.is_available(group.version(tables))
-    return is_possible and _may_have(tables, "sale_price IS NOT NULL")
+    return _may_have(tables, "sale_price IS NOT NULL")
 
 
 def has_waiting_items(tables: Tables) -> bool:
     """Return whether an item may have ``available_from``."""
-    is_possible = versions.ITEM_SALES.is_available(group.version(tables))
-    return is_possible and _may_have(tables, "available_from IS NOT NULL")
+    return _may_have(tables, "available_from IS NOT NULL")
 
 
 def shipping_classes(tables: Tables) -> tuple[str, ...]:

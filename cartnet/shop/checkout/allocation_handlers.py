@@ -4,7 +4,6 @@ from collections.abc import Sequence
 from itertools import zip_longest
 from typing import Final, cast
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.dispatcher import Dispatcher
@@ -94,11 +93,9 @@ class AllocationHandlers:
     def _build_command(
         self, args: calls.AllocateStockArgs, postcode: str | None, delivery: str | None
     ) -> AllocateStock:
-        vat_place, version = None, self._dispatcher.store.version
-        if args.choice is not None and versions.HOME_VAT_RATES.is_available(version):
+        vat_place = None
+        if args.choice is not None:
             vat_place = vat_area.locate(args.choice.country, postcode)
-        if not versions.DELIVERY_CHECKS.is_available(version):
-            delivery = None
         return AllocateStock(
             group_id=args.group_id,
             index=args.index,

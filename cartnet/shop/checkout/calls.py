@@ -13,7 +13,7 @@ from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Hash, Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Omittable, Trusted
+from cartnet.shop.api.annotations import Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
     Address,
@@ -94,9 +94,6 @@ ArrivalObject = Annotated[
 ]
 
 
-_DeliveryDigest = Annotated[SingleLine | None, Omittable(versions.V15)]
-
-
 class CheckoutArgs(QuoteArgs, frozen=True):
     """The arguments of ``checkout``.
 
@@ -136,7 +133,7 @@ class CheckoutArgs(QuoteArgs, frozen=True):
     client: Trusted[Total] | None = None
     marketing_consent: Note | None = None
     arrival: ArrivalObject | None = None
-    expected_delivery: _DeliveryDigest = None
+    expected_delivery: SingleLine | None = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact.email if self.contact else None)
@@ -189,8 +186,8 @@ class AllocateStockArgs(Arguments, frozen=True):
     choice: Choice | None = None
     postcode: Postcode | None = None
     email: _StoredEmail | None = None
-    text_hashes: Annotated[tuple[str, ...], Omittable(versions.V15)] = ()
-    expected_delivery: _DeliveryDigest = None
+    text_hashes: tuple[str, ...] = ()
+    expected_delivery: SingleLine | None = None
 
     def __post_init__(self) -> None:
         _check_lines(self.lines)
@@ -210,12 +207,8 @@ class AllocateBatchArgs(Arguments, frozen=True):
     takes: tuple[AllocateStockArgs, ...]
     postcodes: tuple[Postcode | None, ...] = ()
     emails: tuple[_StoredEmail | None, ...] = ()
-    text_hashes: Annotated[
-        tuple[tuple[str, ...] | None, ...], Omittable(versions.V15)
-    ] = ()
-    expected_deliveries: Annotated[
-        tuple[SingleLine | None, ...], Omittable(versions.V15)
-    ] = ()
+    text_hashes: tuple[tuple[str, ...] | None, ...] = ()
+    expected_deliveries: tuple[SingleLine | None, ...] = ()
 
     def __post_init__(self) -> None:
         if not 1 <= len(self.takes) <= BATCH_ORDERS_MAX:

@@ -10,7 +10,6 @@ import msgspec
 from msgspec.structs import replace
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
@@ -30,7 +29,6 @@ from cartnet.shop.checkout.recipient import check_required_fields, with_recipien
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.saga import SagaOutcome, Superseded
 from cartnet.shop.discounts.guess_limit import GuessLimit
-from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.choices import choice_from
@@ -71,7 +69,7 @@ class CheckoutHandlers:
     async def _checkout(self, context: RequestContext[CheckoutArgs]) -> PlacedOrder:
         command = await self._build_command(context)
         try:
-            order = await self._place_or_repeat(context, command)
+            order = await self._place_order(context, command)
         except ApiError as error:
             await self._complete_cart(context, error)
             raise
@@ -86,7 +84,6 @@ class CheckoutHandlers:
         now = self._dispatcher.environment.clock.seconds()
         await self._settings.get((now + context.deadline) / 2)
         args, settings = context.args, self._settings.current
-        can_check = versions.DELIVERY_CHECKS.is_available(self._store.version)
         command = BeginCheckout(
             session=self._dispatcher.session_hash(context),
             key=context.request.key,
@@ -98,27 +95,11 @@ class CheckoutHandlers:
             unpaid_max=settings.unpaid_pieces if settings.has_unpaid_orders else None,
             client=_identify_client(context),
             source=_read_source(args) if settings.statistics == "all" else None,
-            expected_delivery=args.expected_delivery if can_check else None,
+            expected_delivery=args.expected_delivery,
         )
         command = with_recipient(command, args)
         currency = await self._currency.get(context.deadline)
         return replace(command, currency=currency.code, decimals=currency.decimals)
-
-    async def _place_or_repeat(
-        self, context: RequestContext[CheckoutArgs], command: BeginCheckout
-    ) -> Order:
-        """Place an order, or find the one that release 0.6.0 stored under its key.
-
-        That release printed regions differently. The address label is part of the
-        stored idempotency key, so a client's retry would conflict with it.
-        """
-        try:
-            return await self._place_order(context, command)
-        except ApiError as error:
-            if not CONFLICT.caused(error) or context.args.address is None:
-                raise
-        legacy = with_recipient(command, context.args, is_legacy=True)
-        return await self._place_order(context, legacy)
 
     async def _place_order(
         self, context: RequestContext[CheckoutArgs], command: BeginCheckout

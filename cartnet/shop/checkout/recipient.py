@@ -9,14 +9,9 @@ from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders import contact_arguments, contacts
 
 
-def with_recipient(
-    command: BeginCheckout, args: CheckoutArgs, *, is_legacy: bool = False
-) -> BeginCheckout:
-    """Return a command with the recipient.
-
-    :param is_legacy: Whether to format the address as release 0.6.0 did.
-    """
-    recipient = contact_arguments.merge(contacts.NO_CONTACT, args, is_legacy=is_legacy)
+def with_recipient(command: BeginCheckout, args: CheckoutArgs) -> BeginCheckout:
+    """Return a command with the recipient."""
+    recipient = contact_arguments.merge(contacts.NO_CONTACT, args)
     if (args.marketing_consent or "").strip() and args.has_email:
         # The wording is not compared with the setting, because a retry must send the
         # same arguments even if the setting has been edited since.

@@ -56,6 +56,4 @@ def _shard_arguments(context: RequestContext[calls.CheckoutArgs]) -> object:
     client = clients.hash_address(address) if context.args.has_email else None
     if client is not None:
         return {**msgspec.json.decode(args), "client": client}
-    if context.args.expected_delivery is not None:
-        return msgspec.json.decode(args)  # Only a dict is adapted to an older shard.
     return args

@@ -114,7 +114,6 @@ EXPORT_ACCOUNT: Final = Call(
     right="customers",
     is_large=True,
     group="router",
-    since=versions.V15,
     audit="staff",
     is_export=True,
 )

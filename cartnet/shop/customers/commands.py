@@ -1,6 +1,5 @@
 """Log commands that change a customer's order, or give up a lost shard's usernames."""
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -28,7 +27,6 @@ class ChangeOrderEmail(Command, frozen=True, tag="change_order_email"):
     :ivar by: The staff member who changes the address; null if the customer does.
     """
 
-    since = versions.V15
     locks = (Lock.ORDER,)
 
     order: str

@@ -54,7 +54,6 @@ class MigrateOrder(Command, frozen=True, tag="migrate_order"):
         original's account keeps a deletion from missing the copy.
     """
 
-    since = versions.V15
     locks = (Lock.ORDER, Lock.LISTED_ORDERS)
 
     order: str
@@ -68,7 +67,6 @@ class MigrateOrder(Command, frozen=True, tag="migrate_order"):
 class RecordMigration(Command, frozen=True, tag="record_order_migration"):
     """Record that the orders up to the log index ``through`` have been migrated."""
 
-    since = versions.V15
     locks = ()
 
     through: int
@@ -88,8 +86,6 @@ def is_finished(tables: Tables) -> bool:
 def _progress(tables: Tables) -> int:
     if group.first_version(tables) >= versions.V15:
         return INDEX_MAX
-    if group.version(tables) < versions.V15:
-        return 0
     row = tables.get(MigrationRow, 1)
     return 0 if row is None else row.through
 
@@ -97,9 +93,9 @@ def _progress(tables: Tables) -> int:
 def plan_batch(tables: Tables) -> list[MigrateOrder | RecordMigration]:
     """Return the next few commands, all of which are safe to repeat.
 
-    There are none while an older release may write, or the next order is pending.
+    There are none while the next order is pending.
     """
-    if is_finished(tables) or not owners.are_available(tables):
+    if is_finished(tables):
         return []
     start = through = _progress(tables)
     tables.cursor.execute(

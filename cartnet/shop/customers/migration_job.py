@@ -4,7 +4,6 @@ from typing import Final, Literal, override
 
 import msgspec
 
-from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.arguments import NoArguments
@@ -51,11 +50,6 @@ class OrderMigrationJob(ShardJob):
 
     @override
     async def serve(self, shard: Client) -> bool:
-        state: State = "waiting"
-        try:
-            state = (await self.send(shard, MIGRATE_ORDERS())).state
-        except ApiError as error:
-            if error.code != "bad_request":  # The previous release lacks the call.
-                raise
+        state = (await self.send(shard, MIGRATE_ORDERS())).state
         await pause(self._clock, PAUSE_SECONDS[state])
         return True

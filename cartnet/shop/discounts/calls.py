@@ -13,7 +13,6 @@ from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import Flag, Positive, SingleLine, Timestamp, Total
-from cartnet.shop.api.preconditions import ExpectedVersion
 from cartnet.shop.discounts import rules
 from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.discounts.results import Discount, Discounts
@@ -121,7 +120,7 @@ class PutDiscountArgs(SelectionArgs, frozen=True):
     shipping_methods: _MethodIds | None = None
     once_per_customer: Flag | None = None
     if_absent: Flag | None = None
-    expected_version: ExpectedVersion = None
+    expected_version: Total | None = None
     by: Trusted[SingleLine] | None = None
 
     def __post_init__(self) -> None:

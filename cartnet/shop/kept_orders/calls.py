@@ -4,7 +4,6 @@ from typing import Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.call import Call
@@ -77,7 +76,6 @@ KEEP_ORDER: Final = Call(
     http="POST /orders/{id=order}/keep",
     errors=("not_found", "forbidden", "conflict"),
     group="order",
-    since=versions.V15,
     audit="account",
 )
 
@@ -87,7 +85,6 @@ ADD_OTHER_SHARD: Final = Call(
     "replica",
     response=Ticket,
     group="shard",
-    since=versions.V15,
 )
 
 LIST_OWNED_ORDERS: Final = Call(
@@ -98,7 +95,6 @@ LIST_OWNED_ORDERS: Final = Call(
     is_read=True,
     is_large=True,
     group="shard",
-    since=versions.V15,
 )
 
 FENCE_ALIAS: Final = Call(
@@ -107,7 +103,6 @@ FENCE_ALIAS: Final = Call(
     "replica",
     response=OpenOrders,
     group="shard",
-    since=versions.V15,
 )
 
 CALLS: Final = (KEEP_ORDER, ADD_OTHER_SHARD, LIST_OWNED_ORDERS, FENCE_ALIAS)

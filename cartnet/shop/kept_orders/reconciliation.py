@@ -8,8 +8,6 @@ would leave the order's personal data behind.
 from collections import defaultdict
 from collections.abc import Mapping
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import other_shards
 from cartnet.shop.accounts.tables import AccountRow
@@ -29,9 +27,8 @@ def link_accounts(shards: Mapping[str, Tables]) -> None:
     if not shards_of_alias:
         return
     for tables in shards.values():
-        if versions.ACCOUNTS_ORDERS.is_available(group.version(tables)):
-            for account in tables.select(AccountRow, "TRUE"):
-                _link(tables, account, shards_of_alias[other_shards.alias_of(account)])
+        for account in tables.select(AccountRow, "TRUE"):
+            _link(tables, account, shards_of_alias[other_shards.alias_of(account)])
 
 
 def _link(tables: Tables, account: AccountRow, shards: set[str]) -> None:

@@ -7,7 +7,6 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.machine import CommandResult
@@ -63,7 +62,6 @@ class KeepOrder(Command, frozen=True, tag="keep_order"):
     :ivar ticket: The number of the ticket that came with ``alias``.
     """
 
-    since = versions.V15
     locks = (Lock.FOLLOW_UPS, Lock.SESSION_ACCOUNT, Lock.ORDER, Lock.LINKED_ORDERS)
 
     order: str
@@ -76,7 +74,6 @@ class KeepOrder(Command, frozen=True, tag="keep_order"):
 class AddOtherShard(Command, frozen=True, tag="add_other_shard"):
     """Record another shard in the session's account, and issue a ticket for it."""
 
-    since = versions.V15
     locks = (Lock.SESSION_ACCOUNT,)
 
     session: str
@@ -86,7 +83,6 @@ class AddOtherShard(Command, frozen=True, tag="add_other_shard"):
 class FenceAlias(Command, frozen=True, tag="fence_alias"):
     """Refuse an alias's tickets up to ``ticket``, ahead of its account's deletion."""
 
-    since = versions.V15
     locks = (Lock.FOLLOW_UPS,)
 
     alias: str

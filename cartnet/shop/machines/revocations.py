@@ -9,7 +9,6 @@ from typing import Literal
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
@@ -57,7 +56,5 @@ def record(tables: Tables, kind: Kind, name: str, created_at: int, now: int) -> 
 
 def checksum(tables: Tables) -> int:
     """Return a number that changes with every revocation or erasure."""
-    if not versions.REVOCATIONS_TABLE.is_available(group.version(tables)):
-        return 0
     tables.cursor.execute("SELECT COALESCE(SUM(at), 0) FROM revocations")
     return int(tables.cursor.fetchone()[0])

@@ -11,7 +11,7 @@ from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Logged, Needs, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -78,7 +78,6 @@ _ShippingOptionId = Annotated[
         description=f'1 to 32 characters of A-Z a-z 0-9 _ -, or "{HANDED_OVER}"',
     ),
 ]
-_AsPacker = Annotated[Trusted[Flag], Needs(versions.V15, "the right packing")]
 
 OrderNumbers = Annotated[tuple[Total, ...], at_most(100, "order numbers")]
 
@@ -158,7 +157,7 @@ class FindOrders(Arguments, frozen=True):
     exchange_problem: Flag = False
     owed_on_invoice: Annotated[Flag, Since(versions.V15)] = False
     overdue: Annotated[Flag, Since(versions.V15)] = False
-    as_packer: _AsPacker | None = None
+    as_packer: Trusted[Flag] | None = None
 
 
 class FoundOrders(OrdersPage, omit_defaults=True, frozen=True):
@@ -237,7 +236,7 @@ class CancelOrderArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
     to_cart: Flag | None = None
     unless: _States | None = None
-    returned: Annotated[Flag | None, Omittable(versions.V15)] = None
+    returned: Flag | None = None
 
 
 class ShipOrderArgs(Arguments, frozen=True):
@@ -252,7 +251,7 @@ class ShipOrderArgs(Arguments, frozen=True):
     tracking: SingleLine | None = None
     complete: Flag = True
     by: Trusted[SingleLine] | None = None
-    as_packer: _AsPacker | None = None
+    as_packer: Trusted[Flag] | None = None
 
 
 class HoldOrderArgs(Arguments, frozen=True):
@@ -311,7 +310,7 @@ class MarkOrderArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
     internal_note: Note | None = None
     another_parcel: Flag | None = None
-    as_packer: _AsPacker | None = None
+    as_packer: Trusted[Flag] | None = None
 
     def __post_init__(self) -> None:
         if self.another_parcel and not (self.delivery == "shipped" and self.tracking):
@@ -460,7 +459,6 @@ GET_OWNED_ORDER: Final = Call(
     response=PlacedOrder,
     is_read=True,
     group="shard",
-    since=versions.V15,
 )
 
 VIEW_ORDER: Final = Call(

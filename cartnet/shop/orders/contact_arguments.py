@@ -37,19 +37,16 @@ class ContactArguments(Protocol):
     def vat_id(self) -> str | None: ...
 
 
-def merge(
-    stored: StoredContact, args: ContactArguments, *, is_legacy: bool = False
-) -> StoredContact:
+def merge(stored: StoredContact, args: ContactArguments) -> StoredContact:
     """Return a contact in which the given values replace the stored ones.
 
-    :param is_legacy: Whether to format the parcel label as release 0.6.0 did.
     :raises ApiError: ``bad_request`` with the detail ``field``.
     """
     given = {} if args.contact is None else asdict(args.contact)
     new: dict[str, Any] = {name: text for name, text in given.items() if text}
     if args.address is not None:
         address = normalise_address(args.address)
-        label = format_address(address, is_legacy)
+        label = format_address(address)
         new |= {"postal_address": address, "name": address.name, "address": label}
     if args.billing_address is not None:
         address = normalise_address(args.billing_address, "billing_address.")

@@ -4,7 +4,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.tables import IS_OWED_ON_INVOICE, OrderRow
@@ -23,14 +22,12 @@ def with_due_date(tables: Tables, now: int, order: OrderRow) -> OrderRow:
     return replace(order, due_at=due_at)
 
 
-def owed_sql(tables: Tables, overdue_at: int | None = None) -> tuple[str, list[int]]:
+def owed_sql(overdue_at: int | None) -> tuple[str, list[int]]:
     """Return the SQL condition for the orders owed on invoice, and its parameters.
 
     :param overdue_at: Selects only the orders that are overdue at this wall-clock time.
         They become so a day after ``due_at``, when their due date has ended.
     """
-    if group.version(tables) < versions.V15:
-        return "1 = 0", []  # The group lacks the columns until it is upgraded.
     if overdue_at is None:
         return IS_OWED_ON_INVOICE, []
     return f"{IS_OWED_ON_INVOICE} AND due_at <= ?", [overdue_at - _DAY_SECONDS]

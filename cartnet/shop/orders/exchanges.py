@@ -20,7 +20,6 @@ from cartnet.shop.orders.tables import ALL_ORDERS, UNSHIPPED, OrderRow, Scope
 from cartnet.shop.orders.unit_counts import (
     Exchange,
     UnitCounts,
-    is_counting,
     to_lines,
     units_by_item,
     unrefunded_units,
@@ -69,15 +68,14 @@ def find_held(tables: Tables, scope: Scope) -> list[int]:
 def with_problem(tables: Tables, row: OrderRow, order: Order) -> Order:
     """Add the problem of a free order, or of its listed copies, to a response.
 
-    An order that lists any exchanges also gets its counts of units, once the rules go
-    by them.
+    An order that lists any exchanges also gets its counts of units.
     """
     if any(copy.returned for copy in order.copies):
         counts = UnitCounts(tables, row)
         found = _find_problems(tables, counts)
         copies = [replace(c, exchange_problem=found.get(c.id)) for c in order.copies]
         order = replace(order, copies=tuple(copies))
-        if row.status != "cancelled" and is_counting(tables):
+        if row.status != "cancelled":
             order = replace(order, unit_counts=counts.to_response())
     if row.is_follow_up and _returned_for(order):
         order = replace(order, exchange_problem=_find_own_problem(tables, row))

@@ -9,7 +9,6 @@ from typing import Protocol
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
@@ -179,10 +178,8 @@ class OrderHandlers:
         self, context: RequestContext[calls.CancelOrderArgs]
     ) -> PlacedOrder:
         """Cancel an order, but a shipped one only if its goods have come back."""
-        args, version = context.args, self._dispatcher.store.version
-        is_checked = versions.CHECKED_ORDER_CHANGES.is_available(version)
-        # The previous release's balancers cannot send `returned`. Ours always do.
-        if is_checked and args.by and args.returned is False:
+        args = context.args
+        if args.by and not args.returned:
             guarded = replace(args, unless=(*(args.unless or ()), UNRETURNED))
             context = replace(context, args=guarded)
         return await self._change_order(context)

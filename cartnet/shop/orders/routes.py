@@ -115,6 +115,7 @@ class OrderRoutes:
         if not context.args.to_cart and (
             is_inventory_session or await self._has_right(context)
         ):
+            # Send false for shards without `versions.IMPLIED_ORDER_CHECKS`.
             args = replace(context.args, returned=bool(context.args.returned))
             return await self._forward(replace(context, args=args))
         shard = self._forwarder.shard_of(context.request)

@@ -6,9 +6,7 @@ from typing import Annotated, Final, NamedTuple
 import msgspec
 
 from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import Since, stored
-from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.callers import CallerId
 
 NOT_INDEXED: Final = (
@@ -39,11 +37,8 @@ OR livemode IS NULL AND provider = 'stripe' AND EXISTS (
   WHERE s.log_index = p.log_index AND session_id LIKE 'cs_test_%')"""
 """The SQL condition that Stripe took the payment ``p`` in test mode."""
 
-IS_TEST_ORDER: Final = "{is_trial} = 1 AND COALESCE(livemode, 0) = 0"
-"""The SQL condition for a test order, if it is joined with its payment.
-
-Fill in ``is_trial`` with :func:`trial_column`.
-"""
+IS_TEST_ORDER: Final = "is_trial = 1 AND COALESCE(livemode, 0) = 0"
+"""The SQL condition for a test order, if it is joined with its payment."""
 
 IS_UNSHIPPED: Final = (
     "COALESCE(status, '') <> 'cancelled' AND COALESCE(delivery, 'packed') = 'packed'"
@@ -94,11 +89,6 @@ PREORDER_HOLDER: Final = "preorder:"
 
 An order gets these holders when it is placed, or by a swap. They precede all others.
 """
-
-
-def trial_column(tables: Tables) -> str:
-    """Return the SQL for ``is_trial``, which a group lacks until it is upgraded."""
-    return "is_trial" if group.version(tables) >= versions.V15 else "0"
 
 
 class Scope(NamedTuple):

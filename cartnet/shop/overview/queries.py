@@ -24,7 +24,6 @@ from cartnet.shop.orders.tables import (
     MAY_OWE_ON_DELIVERY,
     PAYMENT_METHOD,
     OrderRow,
-    trial_column,
 )
 from cartnet.shop.overview.results import (
     BY_STAFF,
@@ -71,7 +70,7 @@ _SALES: Final = (
     " CASE WHEN status IS NULL THEN COALESCE("
     f"(SELECT CASE WHEN {IS_TEST_ORDER} OR {IS_TEST_PAYMENT} THEN 0 ELSE 1 END"
     " FROM payments AS p WHERE p.log_index = orders.log_index),"
-    f" CASE WHEN {{is_trial}} = 0 AND {PAYMENT_METHOD} IS NULL THEN 1 ELSE 0 END)"
+    f" CASE WHEN is_trial = 0 AND {PAYMENT_METHOD} IS NULL THEN 1 ELSE 0 END)"
     " ELSE 0 END{source}"
     " FROM orders WHERE placed_at >= ? AND placed_at < ?"
     " AND (placed_at > ? OR log_index > ?) ORDER BY placed_at, log_index LIMIT ?"
@@ -116,7 +115,7 @@ def count_orders(tables: Tables, now: int = 0) -> OrderListCounts:
         return int(tables.cursor.fetchone()[0])
 
     def count_on_invoice(overdue_at: int | None) -> int:
-        condition, times = owed_sql(tables, overdue_at)
+        condition, times = owed_sql(overdue_at)
         return count(f"orders WHERE {condition}", *times)
 
     held = build_held_query(tables)
@@ -167,10 +166,7 @@ def sum_sales(
     :param sources_since: The orders from this time on are also added up by source.
     """
     since, last_index = after or (midnights[0], -1)
-    sql = _SALES.format(
-        is_trial=trial_column(tables),
-        source="" if sources_since is None else f", {_SOURCE}",
-    )
+    sql = _SALES.format(source="" if sources_since is None else f", {_SOURCE}")
     tables.cursor.execute(
         sql, (since, midnights[-1], since, last_index, ORDERS_PER_PART)
     )

@@ -16,7 +16,6 @@ from cartnet.shop.orders.tables import (
     IS_TEST_ORDER,
     IS_TEST_PAYMENT,
     OrderRow,
-    trial_column,
 )
 from cartnet.shop.overview.results import BestSeller, MethodSubtotal, TakingsPart
 from cartnet.shop.overview.sold import counts_as_sold
@@ -92,8 +91,7 @@ class _Event(NamedTuple):
 
 def sum_takings(tables: Tables, today: int, after: tuple[int, int, int]) -> TakingsPart:
     """Add up one batch of events. See ``SumTakingsArgs`` for the arguments."""
-    sql = _EVENTS.format(is_trial=trial_column(tables))
-    tables.cursor.execute(sql, (after[0], *after, EVENTS_PER_PART))
+    tables.cursor.execute(_EVENTS, (after[0], *after, EVENTS_PER_PART))
     events, lines, end = [], 0, None
     for count, event in enumerate(map(_Event._make, tables.cursor.fetchall()), 1):
         events.append(event)

@@ -8,8 +8,7 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import SingleLine
-from cartnet.shop.api.preconditions import ExpectedVersion
+from cartnet.shop.api.field_types import SingleLine, Total
 from cartnet.shop.pages import rules
 from cartnet.shop.pages.commands import PutPage, RemovePage
 from cartnet.shop.pages.results import ContentPage, PageList, PagePreview
@@ -60,7 +59,7 @@ class PutPageArgs(Arguments, frozen=True):
     slug: Logged[Slug]
     title: SingleLine
     text: Markdown
-    expected_version: ExpectedVersion = None
+    expected_version: Total | None = None
     by: Trusted[SingleLine] | None = None
 
 
@@ -72,7 +71,7 @@ class RemovePageArgs(Arguments, frozen=True):
     """
 
     slug: Logged[Slug]
-    expected_version: ExpectedVersion = None
+    expected_version: Total | None = None
     by: Trusted[SingleLine] | None = None
 
 

@@ -97,13 +97,14 @@ class StripeStatus(msgspec.Struct, frozen=True, omit_defaults=True):
 class PaymentState(msgspec.Struct, frozen=True, omit_defaults=True):
     """An order, and its latest Stripe session.
 
-    :ivar version: The shard's format version, which release 0.13.0 needs.
+    :ivar version: The shard's format version. It is sent only for processes without
+        ``versions.UNVERSIONED_RESPONSES``.
     :ivar is_held: Whether the review of a restore lets it be paid after ``pay_by``.
     """
 
     order: Order
     session: PaymentSessionRow | None
-    version: int
+    version: int = 0
     is_held: bool = False
 
 

@@ -9,7 +9,6 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
@@ -74,8 +73,7 @@ async def refuse_change_in_file(
     :return: Whether the change was refused.
     """
     store = dispatcher.store
-    applies = versions.FIXED_DECIMAL_POINT.is_available(store.version)
-    if not applies or recorded.decimals == configured.decimals:
+    if recorded.decimals == configured.decimals:
         return False
     from_file = replace(settings_from_file(shop), decimals=configured.decimals)
     deadline = dispatcher.environment.clock.seconds() + dispatcher.request_timeout

@@ -7,7 +7,6 @@ from typing import Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
@@ -99,13 +98,9 @@ def at_order_prices(
 def locate_for_vat(
     tables: Tables, country: str | None, postcode: str | None, region: str | None
 ) -> VatPlace | None:
-    """Return an address's position in the VAT area, once every process would use it."""
+    """Return an address's position in the VAT area."""
     place = vat_area.locate(country, postcode)
-    if not (
-        place and versions.HOME_VAT_RATES.is_available(group.writers_version(tables))
-    ):
-        return None
-    if place.is_excluded and country and postcode:
+    if place and place.is_excluded and country and postcode:
         has_rate = tax_table.has_local_rate(tables, country, region, postcode)
         return replace(place, has_table_rate=has_rate)
     return place

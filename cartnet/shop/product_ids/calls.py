@@ -97,13 +97,14 @@ class ProductPage(msgspec.Struct, frozen=True):
     caller therefore asks again, as it does after any short page.
 
     :ivar products: The values for each row, by id. A category has none.
-    :ivar version: The inventory's format version, which release 0.13.0 reads.
+    :ivar version: The inventory's format version. It is sent only for processes
+        without ``versions.UNVERSIONED_RESPONSES``.
     """
 
     total: int
     rows: list[ProductIdRow]
     products: dict[int, Product]
-    version: int
+    version: int = 0
 
 
 GET_PRODUCT_IDS: Final = Call(

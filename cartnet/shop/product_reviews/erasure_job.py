@@ -2,7 +2,6 @@
 
 from typing import Final, override
 
-from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.client.interfaces import Client
 from cartnet.shop.jobs.base import ShardJob
@@ -44,12 +43,7 @@ class ReviewErasureJob(ShardJob):
         return True
 
     async def _read_checksum(self, shard: Client) -> int:
-        try:
-            return (await self.send(shard, GET_ERASURE_CHECKSUM())).checksum
-        except ApiError as error:
-            if error.code != "bad_request":  # The previous release lacks the call.
-                raise
-            return 0
+        return (await self.send(shard, GET_ERASURE_CHECKSUM())).checksum
 
     async def _erase_reviews(self, shard: Client) -> None:
         orders = await self._store.read(list_reviewing_orders)

@@ -4,7 +4,6 @@ from typing import Annotated, Final
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
@@ -135,7 +134,6 @@ LIST_FORMER_CATEGORIES: Final = Call(
     is_read=True,
     is_large=True,
     group="router",
-    since=versions.V15,
 )
 
 LIST_REDIRECTS: Final = Call(
@@ -231,7 +229,6 @@ GET_CATEGORY_HISTORY: Final = Call(
     is_large=True,
     group="inventory",
     query=lambda tables, _: former_categories.read_history(tables),
-    since=versions.V15,
 )
 
 CALLS: Final = (

@@ -7,9 +7,9 @@ response.
 
 from typing import Final
 
-from cartnet.base import categories, versions
+from cartnet.base import categories
 from cartnet.base.limits import CATEGORY_CHARACTERS_MAX
-from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, version
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import succession, view
 from cartnet.shop.catalogue.renaming.renames import Rename
@@ -104,9 +104,8 @@ def find_other_variant(tables: Tables, address: str) -> str | None:
 def _list_named_items(tables: Tables, address: str) -> list[ItemRow]:
     """Return the items whose id or handle is in an address, including removed ones."""
     ids = [item_id] if (item_id := item_id_in(address)) else []
-    has_index = versions.REMOVED_HANDLES_INDEX.is_available(version(tables))
     for handle in handles_in(address):
-        for removed in (0, 1) if has_index else (0,):
+        for removed in (0, 1):
             condition = f"handle = ? AND removed = {removed} ORDER BY item LIMIT ?"
             stored = tables.select(ItemRow, condition, handle, _HANDLE_OWNERS_MAX)
             ids += [row.item for row in stored]

@@ -12,7 +12,6 @@ import msgspec
 
 from cartnet.base.categories import parse_category_url
 from cartnet.base.environment import Environment
-from cartnet.base.errors import ApiError
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send
@@ -80,13 +79,7 @@ class RedirectRoutes:
                 deadline=context.deadline,
             )
 
-        try:
-            history = await read(calls.GET_CATEGORY_HISTORY())
-        except ApiError as error:
-            # The processes of the previous release do not know the call.
-            if error.code != "bad_request" and "upgrading" not in error.details:
-                raise
-            return FormerCategories(())
+        history = await read(calls.GET_CATEGORY_HISTORY())
         if not (history.renamed or history.redirected):
             return FormerCategories(())
         present = await list_categories(read, REDIRECT_CATEGORIES_MAX)

@@ -22,7 +22,6 @@ from cartnet.shop.api.field_types import (
     Timestamp,
     Total,
 )
-from cartnet.shop.api.preconditions import ExpectedRefunds
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.refunds.commands import (
     MovePayment,
@@ -81,7 +80,7 @@ class RefundOrderArgs(Arguments, frozen=True):
     internal_note: Note | None = None
     fee: Total | None = None
     exchange: Annotated[Logged[OrderId] | None, Since(versions.V15)] = None
-    expected_refunds: ExpectedRefunds = None
+    expected_refunds: Total | None = None
 
     def __post_init__(self) -> None:
         if not (self.lines or self.shipping or self.amount):

@@ -11,8 +11,6 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import RestockBegun
@@ -105,12 +103,10 @@ def list_partial(tables: Tables) -> Iterator[tuple[RestockBegun, bool]]:
     for row in tables.select(RefundRow, condition):
         if (order := tables.get(OrderRow, row.order_index)) is not None:
             yield of_refund(order, row), row.restock == "done"
-    if group.version(tables) >= versions.V15:
-        condition = "return_plan IS NOT NULL ORDER BY log_index"
-        for order in tables.select(OrderRow, condition):
-            begun = of_cancellation(order)
-            if begun.lines or begun.returns_code:
-                yield begun, not tables.get(HoldRow, order.log_index)
+    for order in tables.select(OrderRow, "return_plan IS NOT NULL ORDER BY log_index"):
+        begun = of_cancellation(order)
+        if begun.lines or begun.returns_code:
+            yield begun, not tables.get(HoldRow, order.log_index)
 
 
 def finish(tables: Tables, order: OrderRow, refund: int | None) -> None:

@@ -3,10 +3,9 @@
 from typing import Final
 
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.orders import due_dates
 from cartnet.shop.orders.responses import stored_currency
 from cartnet.shop.orders.search.conditions import HAS_REFUND_DUE, IS_OWED_ON_DELIVERY
-from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import IS_OWED_ON_INVOICE, OrderRow
 from cartnet.shop.refunds import history
 from cartnet.shop.restores import rules
 from cartnet.shop.restores.results import OrdersToReview, OrderToReview, ShardOrders
@@ -24,8 +23,9 @@ _UNSHIPPED: Final = (
 def list_orders(tables: Tables, _: object = None) -> ShardOrders:
     review = rules.latest(tables)
     last = review.last_order if review else 0
-    on_invoice, _times = due_dates.owed_sql(tables)
-    is_owed = f"placed_at IS NOT NULL AND ({on_invoice} OR {IS_OWED_ON_DELIVERY})"
+    is_owed = (
+        f"placed_at IS NOT NULL AND ({IS_OWED_ON_INVOICE} OR {IS_OWED_ON_DELIVERY})"
+    )
     return ShardOrders(
         _list(tables, f"({_HAS_DEADLINE} OR {is_owed})", last),
         _list(tables, _UNSHIPPED, last),

@@ -10,8 +10,7 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.call import Call
-from cartnet.shop.api.field_types import ItemId, SingleLine, Timestamp
-from cartnet.shop.api.preconditions import ExpectedVersion, IfAbsent
+from cartnet.shop.api.field_types import Flag, ItemId, SingleLine, Timestamp, Total
 from cartnet.shop.discounts.selection import Categories, Groups, ItemIds, SelectionArgs
 from cartnet.shop.sales import rules
 from cartnet.shop.sales.commands import PutSale, RemoveSale
@@ -56,8 +55,8 @@ class PutSaleArgs(SelectionArgs, frozen=True):
     excluded_groups: Groups | None = None
     excluded_items: ItemIds | None = None
     by: Trusted[SingleLine] | None = None
-    if_absent: IfAbsent = None
-    expected_version: ExpectedVersion = None
+    if_absent: Flag | None = None
+    expected_version: Total | None = None
 
     @override
     def __post_init__(self) -> None:

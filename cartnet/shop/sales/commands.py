@@ -67,5 +67,4 @@ class AdvanceItemSales(Command, frozen=True, tag="advance_item_sales"):
     It changes only what is due, so it can be repeated.
     """
 
-    since = versions.V15
     locks = CHANGES_ANY_ITEM

@@ -3,11 +3,10 @@
 from contextlib import suppress
 from typing import Final, override
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.replication.objects.commands import Command
-from cartnet.replication.objects.group import time_at, version
+from cartnet.replication.objects.group import time_at
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.jobs.base import QueueJob
 from cartnet.shop.sales import item_sales, rules
@@ -55,7 +54,4 @@ class SalesJob(QueueJob):
 def _due_command(tables: Tables, now: int) -> Command | None:
     if rules.is_due(tables, now):
         return AdvanceSales()
-    has_columns = versions.ITEM_SALES.is_available(version(tables))
-    return (
-        AdvanceItemSales() if has_columns and item_sales.is_due(tables, now) else None
-    )
+    return AdvanceItemSales() if item_sales.is_due(tables, now) else None

@@ -37,8 +37,7 @@ class ListedSales(msgspec.Struct, frozen=True, omit_defaults=True):
         none have been recorded yet.
     :ivar large_during_sales: Whether sale and prior prices would make this small
         catalogue too large for ``get_inventory`` and ``watch_inventory``.
-    :ivar notice_days: How many days ahead the product feed announces a sale. It is
-        absent if there is no limit.
+    :ivar notice_days: How many days ahead the product feed announces a sale.
     """
 
     sales: tuple[ListedSale, ...]

@@ -5,10 +5,9 @@ from typing import Annotated, Final, Literal
 
 from msgspec import Meta
 
-from cartnet.base import versions
 from cartnet.base.limits import LABEL_CHARACTERS_MAX
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Omittable, Trusted
+from cartnet.shop.api.annotations import Trusted
 from cartnet.shop.api.call import BoundCall, Call
 from cartnet.shop.api.field_types import Category, Flag, ItemId, Label, Stock
 from cartnet.shop.search import cursors
@@ -81,7 +80,6 @@ CategoriesLimit = Annotated[
 IdsPart = Annotated[
     int, Meta(ge=0, le=1_000_000, description="an integer from 0 to 1000000")
 ]
-_MayLag = Annotated[Flag, Omittable(versions.V15)]
 
 
 class FindItemsArgs(Arguments, frozen=True):
@@ -157,7 +155,7 @@ class FindItemsArgs(Arguments, frozen=True):
     option_names: FilterNames = ()
     aliases: Trusted[tuple[OptionAlias, ...]] = ()
     with_variant_options: Flag = False
-    may_lag: _MayLag = False
+    may_lag: Flag = False
 
     def __post_init__(self) -> None:
         if not self.all and (self.hidden or self.max_stock is not None):
@@ -191,7 +189,7 @@ class ListCategoriesArgs(Arguments, frozen=True):
     all: Flag = False
     with_revision: Trusted[Flag] = False
     pictures: Flag = False
-    may_lag: _MayLag = False
+    may_lag: Flag = False
 
 
 class SuggestAliasesArgs(Arguments, frozen=True):

@@ -16,7 +16,6 @@ class StartClosed(Command, frozen=True, tag="start_closed"):
     It has no effect once the inventory is initialised.
     """
 
-    since = versions.V15
     locks = (Lock.SETTINGS,)
 
 

@@ -100,12 +100,7 @@ class SettingsHandlers(Listener):
 
     def _complete(self, from_file: Settings, *, is_closed: bool) -> Settings:
         """Add the settings that an unsaved shop does not take from the file."""
-        holds = self._holds_by_default()
-        return replace(from_file, closed=is_closed, withdrawal_holds=holds)
-
-    def _holds_by_default(self) -> bool:
-        version = self._dispatcher.store.version
-        return versions.DEFAULT_WITHDRAWAL_HOLDS.is_available(version)
+        return replace(from_file, closed=is_closed, withdrawal_holds=True)
 
     async def _change(
         self, context: RequestContext[calls.ChangeSettings]
@@ -129,7 +124,7 @@ class SettingsHandlers(Listener):
                 reject_mail_features(settings, changes)
             settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
             if changes.get("withdrawal_holds", False) is None:
-                settings = replace(settings, withdrawal_holds=self._holds_by_default())
+                settings = replace(settings, withdrawal_holds=True)
             await self._check_ask(settings, context)
             await self._check_removed_methods(before, settings, context)
             await self._check_decimals(before, settings, changes, context)
@@ -137,9 +132,8 @@ class SettingsHandlers(Listener):
                 context, rules.needs_payment_choice
             ):
                 opening.check_opening(settings, changes)
-            if versions.KEPT_PAYMENT.is_available(self._dispatcher.store.version):
-                opening.check_last_payment(before, settings, changes)
-                ends_payment = opening.closes_without_payment(before, settings)
+            opening.check_last_payment(before, settings, changes)
+            ends_payment = opening.closes_without_payment(before, settings)
         # The rules keep `awaits_opening` in a column of its own.
         settings = replace(settings, version=expected + 1, awaits_opening=False)
         values = upgrade.to_json_values(settings)
@@ -191,10 +185,7 @@ class SettingsHandlers(Listener):
         context: RequestContext,
     ) -> None:
         """Refuse to move the decimal point of the shop's own prices."""
-        applies = versions.FIXED_DECIMAL_POINT.is_available(
-            self._dispatcher.store.version
-        )
-        if applies and before.decimals != after.decimals:
+        if before.decimals != after.decimals:
             refusal = await self._dispatcher.read_linearizable(
                 context, lambda t: self._find_refusal(t, before, after, changes)
             )

@@ -1,12 +1,11 @@
 """Reads and saves the shop's settings in the inventory's state machine."""
 
 from functools import lru_cache
-from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import timezones, versions
+from cartnet.base import timezones
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
@@ -15,9 +14,6 @@ from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.settings.commands import SaveSettings
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.tables import SettingsRow
-
-_OLD_SALE_NOTICE_DAYS: Final = 2
-"""The default notice of a sale until the upgrade from release 0.13.0 has ended."""
 
 
 def saved(tables: Tables) -> Settings | None:
@@ -52,15 +48,10 @@ def shipping_method_ids(tables: Tables) -> set[str]:
     return {each.id for each in settings.shipping_methods} if settings else set()
 
 
-def sale_notice_days(tables: Tables) -> int | None:
-    """Return how many days ahead a sale becomes public, or None for no limit."""
+def sale_notice_days(tables: Tables) -> int:
+    """Return how many days ahead a sale becomes public."""
     settings = saved(tables)
-    if settings is not None and settings.sale_notice_days is not None:
-        return settings.sale_notice_days
-    if versions.UNANNOUNCED_SALES.is_available(group.version(tables)):
-        return 0
-    is_new_shop = group.first_version(tables) >= versions.V11
-    return _OLD_SALE_NOTICE_DAYS if is_new_shop else None
+    return (settings.sale_notice_days or 0) if settings else 0
 
 
 @lru_cache(maxsize=1)

@@ -133,34 +133,6 @@ class ReleaseGate:
         await self._shards.all(deadline)
         await self.require(versions.NEWEST, deadline)
 
-    async def require_oldest_served(self, deadline: float) -> None:
-        """Make all groups refuse the releases before the previous one.
-
-        A leader that runs this release does so by itself. One that runs the previous
-        release does not, and its rules refuse some features until then. Unlike
-        :meth:`require`, this waits for no older process.
-
-        :raises ApiError: ``unavailable`` if a group is down. The others have been
-            changed.
-        """
-        await self._shards.all(deadline)
-        errors = await gather(
-            self._try_requiring_oldest(each, deadline) for each in self._groups
-        )
-        for error in filter(None, errors):
-            raise error
-
-    async def _try_requiring_oldest(
-        self, group: Client, deadline: float
-    ) -> ApiError | None:
-        try:
-            reports = await self._ask_members(group, deadline)
-            if _highest_minimum(reports) < versions.OLDEST_SERVED:
-                await _require_version(group, versions.OLDEST_SERVED, deadline)
-        except ApiError as error:
-            return error
-        return None
-
     async def seconds_without_older(self, deadline: float) -> int:
         """Return for how long no replica has had a client of an older release.
 

@@ -9,7 +9,7 @@ from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -143,7 +143,7 @@ class StaffOrderArgs(QuoteArgs, frozen=True, kw_only=True):
     returned: Annotated[_Units, list_of(CART_LINES_MAX, _UNITS, 0)] = ()
     restock_returned: Flag | None = None
     ships_with: Logged[OrderId] | None = None
-    any_shipping: Annotated[Flag | None, Omittable(versions.V15)] = None
+    any_shipping: Flag | None = None
     user: Annotated[Logged[SingleLine] | None, Since(versions.V15)] = None
     invoice_days: Annotated[Logged[_InvoiceDays] | None, Since(versions.V15)] = None
 

@@ -6,7 +6,6 @@ from hashlib import sha256
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import _, use_language
 from cartnet.replication.client.interfaces import Client
@@ -23,7 +22,6 @@ from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders import contact_arguments, contacts
 from cartnet.shop.orders.results import PlacedOrder, StaffEntry, as_placed
 from cartnet.shop.orders.steps.runner import StepRunner
-from cartnet.shop.orders.unit_counts import is_counting
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.handlers import bind_price_lines
@@ -78,6 +76,12 @@ def staff_choice_from(args: StaffOrderArgs, language: str, *, mail: bool) -> Cho
     return replace(choice, staff=staff, staff_discount=args.staff_discount)
 
 
+def _restocks_returned(args: StaffOrderArgs) -> bool:
+    if args.restock_returned is None:
+        return bool(args.returned)
+    return args.restock_returned
+
+
 def _choose_command(args: StaffOrderArgs) -> type[BeginStaffOrder]:
     if args.ships_with is not None:
         return BeginAddition
@@ -109,14 +113,7 @@ class StaffOrderHandlers:
 
     async def _create(self, context: RequestContext[StaffOrderArgs]) -> PlacedOrder:
         args, command = context.args, await self._build_command(context)
-        version = self._dispatcher.store.version
-        is_checked = versions.CHECKED_ORDER_CHANGES.is_available(version)
-        # The previous release's balancers cannot send `any_shipping`. Ours always do.
-        if (
-            is_checked
-            and args.any_shipping is False
-            and (args.returned or args.ships_with)
-        ):
+        if not args.any_shipping and (args.returned or args.ships_with):
             await self._check_shipping(context, command)
         result: object = await self._steps.propose(context, command)
         if isinstance(result, CheckoutBegun):
@@ -156,11 +153,8 @@ class StaffOrderHandlers:
                 "The inventory is not responding, so the order was not created. Try"
                 " again later.",
             ) from None
-        # An older balancer would reject the caller's retry with `any_shipping`.
-        if refusal is None or await dispatcher.may_have_older_clients(context):
-            return
         # An earlier attempt with this key may have begun the order meanwhile.
-        if await dispatcher.read_linearizable(context, find_parcel):
+        if refusal and await dispatcher.read_linearizable(context, find_parcel):
             raise refusal
 
     async def _find_default_method(
@@ -182,22 +176,11 @@ class StaffOrderHandlers:
             await dispatcher.propose(command, context.deadline)
         return {}
 
-    async def _restocks_returned(self, context: RequestContext[StaffOrderArgs]) -> bool:
-        args = context.args
-        if args.restock_returned is not None:
-            return args.restock_returned
-        # The previous release's balancers drop a false value. Only ours always send
-        # `any_shipping`.
-        if not args.returned or args.any_shipping is None:
-            return False
-        # Without the counts, a later refund would restock the same units again.
-        return await self._dispatcher.read_linearizable(context, is_counting)
-
     async def _build_command(
         self, context: RequestContext[StaffOrderArgs]
     ) -> BeginStaffOrder:
-        # An older leader never gets `any_shipping`, and must compute the same hash.
-        # Nor does it tell a false `restock_returned` from none.
+        # The hash that is stored with the idempotency key leaves out `any_shipping`,
+        # and does not tell a false `restock_returned` from none.
         restock = context.args.restock_returned or None
         args = replace(context.args, any_shipping=None, restock_returned=restock)
         key = context.request.key
@@ -232,7 +215,7 @@ class StaffOrderHandlers:
                 args.replaces,
                 to_requested(args.returned),
                 ships_with=args.ships_with is not None,
-                restock_returned=await self._restocks_returned(context),
+                restock_returned=_restocks_returned(context.args),
                 invoice_days=args.invoice_days,
             ),
             arguments=sha256(msgspec.json.encode(args)).hexdigest(),

@@ -70,6 +70,7 @@ class StaffOrderRoutes:
         if context.args.paid and context.args.expected_total is None:
             _refuse("expected_total", "is missing: send the amount that was paid")
         guest = guest_name(forwarder.identify(context.request, by), context.request.key)
+        # Send false for shards without `versions.IMPLIED_ORDER_CHECKS`.
         args = replace(context.args, any_shipping=bool(context.args.any_shipping))
         preferred: str | None
         if args.user is None:

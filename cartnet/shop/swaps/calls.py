@@ -8,7 +8,7 @@ from cartnet.base.limits import SWAP_LINES_MAX
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
-from cartnet.shop.api.annotations import Logged, Omittable, Trusted
+from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -95,7 +95,7 @@ class SwapItemsArgs(Arguments, frozen=True):
     any_price: Flag = False
     note: Note | None = None
     by: Trusted[SingleLine] | None = None
-    any_shipping: Annotated[Flag | None, Omittable(versions.V15)] = None
+    any_shipping: Flag | None = None
 
     def __post_init__(self) -> None:
         _check_swaps(self.swaps)

@@ -6,7 +6,6 @@ from hashlib import sha256
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.commands import CommandRejected
@@ -80,13 +79,8 @@ class SwapHandlers:
             return known
         if not store.atomic_checkout:
             await self._proposer.find_item(context, ANY_ITEM, _inventory_down)
-        is_checked = versions.CHECKED_ORDER_CHANGES.is_available(store.version)
-        # The previous release's balancers cannot send `any_shipping`. Ours always do.
-        if is_checked and context.args.any_shipping is False:
+        if not context.args.any_shipping:
             refusal = await self._check_shipping(context, command)
-            # An older balancer would reject the caller's retry with `any_shipping`.
-            if refusal and await self._dispatcher.may_have_older_clients(context):
-                refusal = None
             # An earlier attempt with this key may have changed the order meanwhile.
             if refusal and not await self._proposer.known_result(
                 context, command, known_result
@@ -134,7 +128,7 @@ def require_key(context: RequestContext) -> str:
 
 
 def _build_command(context: RequestContext[SwapItemsArgs]) -> BeginSwap:
-    # An older leader never gets `any_shipping`, and must compute the same hash.
+    # The hash that is stored with the idempotency key leaves out `any_shipping`.
     args = replace(context.args, any_shipping=None)
     old_texts = tuple(map(_encode_old_texts, args.swaps))
     return BeginSwap(

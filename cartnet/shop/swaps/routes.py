@@ -28,6 +28,7 @@ class SwapRoutes:
                 "Swapping for an item at another price needs the right `payments`.",
             )
         shard = await self._ids.of_order(context.args.order, context.deadline)
+        # Send false for shards without `versions.IMPLIED_ORDER_CHECKS`.
         args = replace(context.args, any_shipping=bool(context.args.any_shipping))
         context = replace(context, args=args)
         return await self._routes.forwarder.forward_as_staff(context, shard, staff.user)

@@ -11,6 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.completeness import require_configured
 from cartnet.ops.errors import ToolError
@@ -26,7 +27,7 @@ from cartnet.server.marker_files import (
     read_time,
     write_durably,
 )
-from cartnet.shop.books.skipped_numbers import SkipNumbers, skip_order_numbers
+from cartnet.shop.books.skipped_numbers import skip_order_numbers
 from cartnet.tools.backup.database import (
     database_destination,
     open_shop,
@@ -158,7 +159,7 @@ def _mark_files(configuration: Configuration, now: int) -> str:
     hosts = {
         split(each.address)[0] for each in configuration.topology.inventory.members
     }
-    if row is None or row.version < SkipNumbers.since or len(hosts) > 1:
+    if row is None or row.version < versions.V15 or len(hosts) > 1:
         return _NOT_MARKED
     try:
         if not (data / NUMBERS_TO_SKIP).exists():

@@ -132,7 +132,6 @@ class OrderFeedReader(WorkloadClient):
             each | {"by": "customer"} if each.get("by") == user else each
             for each in order.get("changes", ())
         ]
-        _settle_matched_payment(order)
         known = self.events.setdefault(offset, order)
         # An order from before the settings were saved may have no currency. It then
         # gets the first one that the shop names, though a stale replica still omits it.
@@ -147,17 +146,6 @@ class OrderFeedReader(WorkloadClient):
             ", but earlier it was ",
             known,
         )
-
-
-def _settle_matched_payment(order: dict[str, Any]) -> None:
-    """Mark a late payment's refund as done, if the order's successor has the money.
-
-    Format 14 shows that refund as due, so an upgrade changes the payment's event.
-    """
-    payment = order.get("payment") or {}
-    if payment.get("matched_by") == "reference" and payment.get("refund") == "due":
-        order["payment"] = payment | {"refund": "done"}
-        order["refunds"] = [each | {"status": "done"} for each in order["refunds"]]
 
 
 def _without(fields: dict[str, Any], names: frozenset[str]) -> dict[str, Any]:

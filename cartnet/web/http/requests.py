@@ -9,7 +9,6 @@ import msgspec
 from twisted.internet.defer import Deferred
 lazy from twisted.web.server import Request as HttpRequest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import INTEGER_MAX
@@ -18,7 +17,6 @@ from cartnet.replication.replica.interfaces import Caller
 from cartnet.replication.rpc.field_types import Key
 from cartnet.replication.rpc.requests import Request
 from cartnet.replication.rpc.strict_json import NotJson, parse_strictly
-from cartnet.shop.staff_orders.calls import CREATE_ORDER
 from cartnet.web.http.cookies import TOKEN, is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError
 lazy from cartnet.web.http.routes import HttpRoute
@@ -129,9 +127,6 @@ def read_call(
         if name in args:
             raise ApiError("bad_request", f"{name} is already given in the path")
         args[name] = value
-    if route.call is CREATE_ORDER and "returned" in args and _may_be_old_page(request):
-        # The console of 0.13.0 omits an unticked box. Later ones always send it.
-        args.setdefault("restock_returned", False)
     return Request(
         id=0,
         call=route.call.name,
@@ -140,15 +135,6 @@ def read_call(
         key=_read_key(request) if route.takes_key else None,
         stale=stale,
     )
-
-
-def _may_be_old_page(request: HttpRequest) -> bool:
-    """Return whether a request may be from a page that was opened before format 15.
-
-    Such a page cannot notice an upgrade. Unlike a program, it sends no bearer token.
-    """
-    is_page = header(request, "Origin") is not None and bearer(request) is None
-    return is_page and versions.OLDEST_SERVED < versions.V15
 
 
 def _decode_segment(name: str, segment: str) -> str:

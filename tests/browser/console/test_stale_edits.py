@@ -1,6 +1,5 @@
 """An Edit dialog does not undo what somebody else has saved since it was opened."""
 
-import pytest
 from playwright.sync_api import Locator, Page, Route, expect
 
 from tests.browser.browsers import Browsers, ShopHelper
@@ -92,34 +91,3 @@ def test_sale_and_code(browsers: Browsers, shop: ShopHelper) -> None:
     click(form, "Save")
     expect(form).to_be_hidden()
     shop.operator.call("remove_discount", code)
-
-
-@pytest.mark.parametrize(
-    ("status", "code", "message"),
-    [
-        (503, "unavailable", "it is still being upgraded: omit {} until then"),
-        (400, "bad_request", 'put_staff has no argument "{}"; it takes: user, rights'),
-    ],
-)
-def test_dialogs_work_during_an_upgrade(
-    browsers: Browsers, shop: ShopHelper, status: int, code: str, message: str
-) -> None:
-    def refuse_conditions(route: Route) -> None:
-        match [*{*(route.request.post_data_json or ())} - {"rights"}]:
-            case [name]:
-                error = {"code": code, "message": message.format(name)}
-                route.fulfill(status=status, json={"error": error})
-            case _:
-                route.fallback()
-
-    browsers.allow_error(str(status))
-    user = shop.create_account("colleague")
-    page = open_page(browsers, shop, "staff")
-    page.route("**/api/v1/staff/*", refuse_conditions)
-    form = edit(page, "Add staff member …", "Add staff member")
-    fill(form, {"Username": user})
-    click(form, "Add")
-    form = edit(page, f"Edit permissions of {user}", f"Permissions of {user}")
-    form.get_by_role("checkbox", name="Products").check()
-    click(form, "Save")
-    expect(page.get_by_role("row").filter(has_text=user)).to_contain_text("Products")

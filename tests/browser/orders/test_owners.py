@@ -177,14 +177,11 @@ def test_typing_over_the_accounts_address_unticks_the_account(browsers, shop):
     expect(staff.get_by_label("Add the order to the account")).not_to_be_checked()
 
 
-@pytest.mark.parametrize(
-    "details", [{"reason": "account_unavailable"}, {"upgrading": True}]
-)
-def test_an_unreachable_account_offers_a_guests_order(browsers, shop, details):
+def test_an_unreachable_account_offers_a_guests_order(browsers, shop):
     browsers.allow_error("503")
     staff = fill_new_order(browsers, shop, shop.create_account())
     error = {"code": "unavailable", "message": "Down."}
-    down = {"error": {**error, "details": details}}
+    down = {"error": {**error, "details": {"reason": "account_unavailable"}}}
     create = "**/api/v1/orders"
     staff.route(create, lambda route: route.fulfill(status=503, json=down), times=1)
     staff.get_by_role("button", name="Create order · ").click()

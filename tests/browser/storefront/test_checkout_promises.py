@@ -139,24 +139,6 @@ def test_another_default_method_is_asked_about(browsers, shop):
     assert accept_and_order(page, shop)["shipping_method"]["id"] == "barge"
 
 
-def test_a_server_of_the_previous_release_still_takes_the_order(browsers, shop):
-    browsers.allow_error("400")
-    page = open_checkout(browsers)
-    message = 'checkout has no argument "expected_delivery"'
-    error = {"error": {"code": "bad_request", "message": message}}
-
-    def answer(route):
-        if "expected_delivery" in route.request.post_data_json:
-            route.fulfill(status=400, json=error)
-        else:
-            route.continue_()
-
-    page.route("**/api/v1/checkout", answer)
-    page.locator("#confirm").click()
-
-    assert shown_order(page, shop)["total"] == 7440
-
-
 def test_a_code_that_ends_free_shipping_says_so(browsers, shop):
     offer(shop, free_from=2000)
     page = open_checkout(browsers, "BOOK")

@@ -235,11 +235,10 @@ def test_a_reload_during_a_trial_checkout_does_not_blame_the_link(browsers, shop
 
 
 def test_a_trial_link_works_where_it_cannot_be_checked(browsers, shop):
-    """A server of the previous release does not know the route."""
-    browsers.allow_error("404")
+    browsers.allow_error("503")
     change_settings(shop, {"closed": True})
     page = browsers.page()
-    error = {"error": {"code": "not_found", "message": "There is no such route."}}
-    page.route("**/trial-link/check", lambda r: r.fulfill(status=404, json=error))
+    error = {"error": {"code": "unavailable", "message": "Try again."}}
+    page.route("**/trial-link/check", lambda r: r.fulfill(status=503, json=error))
     page.goto(shop.operator.call("create_trial_link")["path"])
     expect(page.locator("#cartnet-announcement")).to_contain_text("one trial order")

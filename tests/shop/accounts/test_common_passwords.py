@@ -2,12 +2,14 @@
 
 import sys
 from collections.abc import Iterator
+from contextlib import AbstractContextManager, ExitStack
 from unittest import mock
 
 import pytest
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.shop.accounts import logins, operator, rules
 from cartnet.shop.accounts.common_passwords import is_common
 from cartnet.shop.sessions.users import RIGHTS
 from tests.shop import market
@@ -58,16 +60,37 @@ def test_only_the_configured_password_is_exempt(
         shop.stop()
 
 
+class OldShop(market.Market):
+    """A shop that checks no password until it is upgraded, as in release 0.13.0."""
+
+    def __init__(self) -> None:
+        self.unchecked = ExitStack()
+        self.unchecked.enter_context(without_list())
+        for module in rules, operator:
+            self.unchecked.enter_context(
+                mock.patch.object(module, "may_have_old_sessions", return_value=False)
+            )
+        super().__init__(version=versions.V14)
+
+
 @pytest.fixture
-def old_shop() -> Iterator[market.Market]:
-    shop = market.Market(version=versions.V14)
+def old_shop() -> Iterator[OldShop]:
+    shop = OldShop()
     yield shop
     shop.stop()
+    shop.unchecked.close()
 
 
-def upgrade(shop: market.Market, *groups: str) -> None:
-    for name in groups or shop.groups:
-        shop.groups[name].upgrade(versions.NEWEST)
+def without_list() -> AbstractContextManager[object]:
+    return mock.patch.object(logins, "is_common", return_value=False)
+
+
+def upgrade(shop: OldShop) -> None:
+    for group in shop.groups.values():
+        group.upgrade(versions.NEWEST)
+    shop.unchecked.close()
+    shop.calls["it"].on_step_down()
+    shop.calls["it"].on_elected()
     shop.run(2)
 
 
@@ -77,7 +100,7 @@ def log_in(shop: market.Market, username: str, password: str) -> str:
 
 @pytest.mark.parametrize(("password", "rights"), [("password", []), (RARE, ["orders"])])
 def test_staff_log_in_once_after_the_upgrade(
-    old_shop: market.Market, password: str, rights: list[str]
+    old_shop: OldShop, password: str, rights: list[str]
 ) -> None:
     shop = old_shop
     shop.ask("create_account", username="kim", password=password)
@@ -85,16 +108,15 @@ def test_staff_log_in_once_after_the_upgrade(
     older = log_in(shop, "kim", password)
     shop.ask("find_orders", older)
 
-    upgrade(shop, "s1", "s2")
+    upgrade(shop)
     assert code_of(shop.ask, "find_orders", older) == "unauthenticated"
     newer = log_in(shop, "kim", password)
-    upgrade(shop, "it", "lb")
 
     for session in older, newer:
         assert shop.ask("get_rights", session)["rights"] == rights
 
 
-def test_the_upgrade_logs_out_nobody_else(old_shop: market.Market) -> None:
+def test_the_upgrade_logs_out_nobody_else(old_shop: OldShop) -> None:
     shop = old_shop
     shop.ask("create_account", username="ann", password="password")
     customer = log_in(shop, "ann", "password")
@@ -109,7 +131,7 @@ def test_the_upgrade_logs_out_nobody_else(old_shop: market.Market) -> None:
 
 
 def test_an_operator_who_chose_a_password_is_logged_out_once(
-    old_shop: market.Market,
+    old_shop: OldShop,
 ) -> None:
     shop, older = old_shop, old_shop.operator
     shop.ask("change_password", older, password=market.PASSWORD, new_password=RARE)
@@ -187,8 +209,7 @@ class CommonPasswordTests(MarketCase):
     def test_older_sessions_lose_their_rights_at_the_next_login(self) -> None:
         self.ask("create_account", username="kim", password="password")
         self.ask("put_staff", self.operator, user="kim", rights=["orders"])
-        waiting = versions.Capability(versions.NEWEST + 1)
-        with mock.patch.object(versions, "COMMON_PASSWORD_FLAG", waiting):
+        with without_list():
             older = self.ask("login", username="kim", password="password")["session"]
         self.ask("find_orders", older)
         self.ask("login", username="kim", password="password")

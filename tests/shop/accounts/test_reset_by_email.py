@@ -3,7 +3,6 @@
 import pytest
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.accounts.email_lookup import RESET_ACCOUNTS_MAX
@@ -112,16 +111,3 @@ def test_a_silent_shard_makes_the_call_unavailable(shop, monkeypatch):
 def test_exactly_one_argument_is_needed(shop, args):
     with pytest.raises(ApiError, match="either username or email"):
         shop.ask("request_reset", **args)
-
-
-def test_only_the_username_works_before_the_upgrade(request):
-    shop = Shop(version=versions.V14)
-    request.addfinalizer(shop.stop)
-    shop.ask("create_account", username="ann", password="lost words", email=EMAIL)
-    with pytest.raises(ApiError) as caught:
-        shop.request()
-    assert caught.value.details == {"upgrading": True}
-
-    shop.ask("request_reset", username="ann")
-
-    assert shop.mails == [("ann", EMAIL)]

@@ -14,7 +14,7 @@ from cartnet.config.configuration import load
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.annotations import Trusted
+from cartnet.shop.api.annotations import Needs, Trusted
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.request_context import RequestContext
@@ -145,9 +145,10 @@ def test_an_older_process_gets_only_the_new_values_that_matter(
     assert definitions.downgrade_arguments(NEW, WRITE.name, encoded) is encoded
 
 
-def dispatch(version, given):
+def dispatch(version, given, call=WRITE):
     """Return the arguments that a group's handler sees, or the failure."""
-    store = SimpleNamespace(version=version, group=SimpleNamespace(name="it"))
+    group = SimpleNamespace(name="it", kind="inventory")
+    store = SimpleNamespace(version=version, group=group)
     dispatcher = Dispatcher(
         store, memory_seams(Clock(), bytes), 3.0, quiet(), pytest.fail
     )
@@ -155,7 +156,7 @@ def dispatch(version, given):
     async def handle(context):
         return msgspec.json.decode(msgspec.json.encode(context.args))
 
-    dispatcher.serve(WRITE, handle)
+    dispatcher.serve(call, handle)
     request = Request(id=1, call="send", args=msgspec.Raw(msgspec.json.encode(given)))
     outcome = []
     dispatcher.dispatch(request, SimpleNamespace(trusted=True)).addBoth(outcome.append)
@@ -174,3 +175,34 @@ def test_a_group_with_an_older_follower_refuses_new_values(given):
     assert isinstance(error, ApiError)
     assert (error.code, error.details) == ("unavailable", {"upgrading": True})
     assert dispatch(NEW, given) == given
+
+
+def test_a_group_with_an_older_follower_refuses_a_new_call():
+    call = define(since=NEW)
+
+    assert dispatch(OLD, {}, call).value.details == {"upgrading": True}
+    assert isinstance(dispatch(NEW, {}, call), dict)
+
+
+class Conditional(Arguments, frozen=True):
+    if_empty: Annotated[bool | None, Needs(NEW, "the condition")] = None
+
+
+@pytest.mark.parametrize("value", [False, True])
+def test_an_argument_that_needs_a_format_waits_for_it_and_shuts_nobody_out(value):
+    options = {"group": "inventory", "right": "orders", "audit": "staff"}
+    call, given = Call("send", Conditional, "staff", **options), {"if_empty": value}
+
+    error = dispatch(OLD, given, call).value
+
+    assert (error.code, error.details) == ("unavailable", {"upgrading": True})
+    assert "omit the condition" in error.message
+    assert dispatch(OLD, {}, call).get("if_empty") is None
+    assert dispatch(NEW, given, call) == given
+    assert shut_out_by(call, given) == []
+
+
+def test_a_capability_is_available_from_its_version_on():
+    capability = versions.Capability(NEW)
+
+    assert [capability.is_available(each) for each in (OLD, NEW)] == [False, True]

@@ -53,28 +53,3 @@ def test_outdated_edit(market, kind, first, change, removal):
     changed = listed()[0]["version"]
     market.ask(removal[0], market.operator, **removal[1])
     assert_refused(changed)
-
-
-@pytest.mark.parametrize("market", [versions.OLDEST_SERVED], indirect=True)
-@pytest.mark.parametrize(
-    ("call", "args", "name", "value"),
-    [
-        ("put_staff", STAFF, "if_absent", True),
-        ("put_staff", STAFF, "expected_version", 0),
-        ("put_sale", SALE, "if_absent", True),
-        ("put_sale", SALE, "expected_version", 0),
-        ("put_discount", CODE, "expected_version", 0),
-        ("put_page", PAGE, "expected_version", 0),
-        ("remove_page", {"slug": "terms"}, "expected_version", 1),
-    ],
-)
-def test_condition_is_refused_during_an_upgrade(market, call, args, name, value):
-    ask = partial(market.ask, call, market.operator, key="once", **args)
-    market.ask("put_page", market.operator, **PAGE)
-
-    # The console recognises these words.
-    with pytest.raises(ApiError, match=f"upgraded: omit {name}"):
-        ask(**{name: value})
-
-    ask()
-    assert name.encode() not in b"".join(market.groups["it"].entries)

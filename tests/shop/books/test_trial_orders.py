@@ -3,7 +3,6 @@
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.documents.pdf.content import content_of
 from cartnet.shop.documents.results import Document
@@ -126,16 +125,3 @@ def test_an_exchange_for_it_is_a_test(shop):
     exchange = shop.staff("create_order", key="exchange", **quote["arguments"])
     shop.staff("ship_order", order=exchange["id"], key="ship again")
     assert numbers(shop, exchange) == ["TEST-2"]
-
-
-def test_the_figures_are_read_during_a_rolling_upgrade(true_wall_clock):
-    shop = Bookshop(version=versions.V14)
-    order = shop.pay(shop.buy())
-    shop.run(2)
-
-    assert revenue(shop) == order["total"]
-    assert shop.staff("get_takings", days=1)["methods"]
-    for search in ({}, {"text": "ada"}):
-        (buyer,) = shop.staff("find_buyers", **search)["buyers"]
-        assert buyer["email"] == "ada@example.com"
-    shop.stop()

@@ -66,8 +66,9 @@ def test_details_that_the_previous_release_lacks_are_annotated() -> None:
     """Without ``Since``, setting one would not shut that release out."""
     newer = {e.name: e.since for e in DETAILS if e.since > versions.OLDEST_SERVED}
     names = {each.name for each in DETAILS}
+    marked = {name: NEWER_FIELDS[name] for name in names & NEWER_FIELDS.keys()}
 
-    assert {name: NEWER_FIELDS[name] for name in names & NEWER_FIELDS.keys()} == newer
+    assert {k: v for k, v in marked.items() if v > versions.OLDEST_SERVED} == newer
 
 
 @pytest.mark.parametrize("call", ["stage_items", "add_import_items"])

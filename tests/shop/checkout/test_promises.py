@@ -3,9 +3,7 @@
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.checkout.closing import TRIAL_SECONDS
 from tests.shop.books.bookshop import ADDRESS, Bookshop
@@ -17,7 +15,6 @@ from tests.shop.checkout.delivery_cases import (
     quote,
     refusal,
 )
-from tests.shop.market import Market
 
 
 class TestPromises(Promises):
@@ -94,24 +91,3 @@ class TestPromises(Promises):
         trial = shop.staff("create_trial_link")["trial"]
         shop.skip(TRIAL_SECONDS)
         assert shop.ask("check_trial_link", trial=trial) == {"seconds_left": 0}
-
-
-@pytest.mark.parametrize("upgraded", [(), ("s1",), ("it",)])
-def test_the_check_waits_for_both_groups_and_shuts_nobody_out(upgraded):
-    shop = Market(version=versions.OLDEST_SERVED)
-    shop.ada = shop.log_in("s1", "ada")
-    for name in upgraded:
-        shop.groups[name].upgrade(versions.V15)
-
-    shop.ask("add_to_cart", shop.ada, item="A", quantity=1)
-    assert check_out(shop, "outdated")["lines"]
-    for name in {"s1", "it"} - {*upgraded}:
-        assert b"expected_delivery" not in b"".join(shop.groups[name].entries)
-        shop.groups[name].upgrade(versions.V15)
-
-    shop.ask("add_to_cart", shop.ada, item="A", quantity=1)
-    assert refusal(shop, "outdated") == CHANGED
-    shop.ask("check_trial_link", trial="made up")
-    for group in shop.groups.values():
-        assert group.query(minimum_version) <= versions.OLDEST_SERVED
-    shop.stop()

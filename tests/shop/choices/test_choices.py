@@ -5,7 +5,6 @@ import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import text_checks
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
@@ -134,15 +133,13 @@ def test_a_purchase_without_texts_looks_nothing_up(shop, monkeypatch):
     assert "choice_label" not in str([shop.buy(), shop.groups["s1"].entries])
 
 
-def test_the_previous_release_meets_no_new_key(shop):
+def test_an_empty_list_of_choices_is_not_stored(shop):
     shop.set_field("tin", label="Name", choices=[])
     shop.swap(shop.choose("Zelda", item="tin"), "tin", "mug")
 
     tin = shop.groups["it"].query(lambda tables: tables.get(ItemRow, "tin"))
     [swap] = shop.groups["s1"].query(lambda tables: tables.select(OrderSwapRow, "TRUE"))
     assert "choice" not in tin.text_field + swap.earlier_lines
-    for call in ("take", "take_batch"):
-        assert downgrade_arguments(14, call, {"text_hashes": ["a"]}) == {}
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""A shop with every kind of copy, as the previous release stores it.
+"""A shop with every kind of copy, as release 0.13.0 stored it.
 
 Each order has a label, and the customer of most labels is called Quill.
 """

@@ -2,7 +2,6 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.customers import email_rules
@@ -171,12 +170,3 @@ def test_repeated_changes_stop_causing_mails(shop):
     shop.change_on_shard(by_staff)
 
     assert customer_mail(shop.settings, latest(shop, order)).to == NEW
-
-
-def test_only_the_account_changes_before_the_upgrade(request):
-    shop = Shop(version=versions.V14)
-    request.addfinalizer(shop.stop)
-    order = shop.order()
-
-    assert shop.change(NEW)["email"] == NEW
-    assert shop.email_of(order) == OLD

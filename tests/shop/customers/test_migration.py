@@ -45,14 +45,11 @@ def propose(shop, name, command):
     return shop.wait(shop.groups[name].members[f"{name}r0"].propose(command))
 
 
-def test_job_waits_for_the_upgrade(shop, copied):
-    before = copied.read()
-    job = OrderMigrationJob(shop.job_context(shop.logged))
-    job.on_elected()
-    shop.run(1)
-    assert copied.read() == before
-
+def test_job_migrates_the_orders_of_an_older_release(shop, copied):
     upgrade(shop)
+    job = OrderMigrationJob(shop.job_context(shop.logged))
+
+    job.on_elected()
     shop.run(PAUSE_SECONDS["waiting"] + 1)
     job.on_step_down()
 

@@ -10,7 +10,6 @@ from cartnet.shop.assembly.machines import InventoryMachine
 from cartnet.shop.settings import rules as settings
 from cartnet.shop.settings.commands import SaveSettings
 from tests.databases import machine_cursor
-from tests.shop.holds.conftest import MemoryHoldsShop
 from tests.shop.market import Market
 
 pytestmark = pytest.mark.standard
@@ -93,22 +92,3 @@ def test_an_order_that_is_marked_as_returned_needs_no_confirmation(shop):
     shop.do(shop.staff("mark_order", order=order, delivery="returned"))
 
     assert shop.do(shop.staff("cancel_order", order=order))["status"] == "cancelled"
-
-
-@pytest.mark.parametrize("args", [{}, {"returned": True}])
-def test_a_return_is_recorded_during_a_rolling_upgrade(args):
-    shop = MemoryHoldsShop(version=versions.V14)
-    shop.do(shop.open())
-
-    order = shop.do(shop.staff("cancel_order", order=shop.do(shop.shipped()), **args))
-
-    assert order["delivery"] == "returned"
-    shop.market.stop()
-
-
-def test_a_return_is_recorded_through_a_web_server_of_the_previous_release(shop):
-    order = shop.do(shop.shipped())
-
-    shop.do(shop.tell_own_shard(order, "cancel_order", by="operator"))
-
-    assert shop.do(shop.get(order))["delivery"] == "returned"

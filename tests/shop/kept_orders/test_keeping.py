@@ -2,9 +2,8 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.shop.orders.rules import by_id
-from tests.shop.kept_orders.shop import EMAIL, PASSWORD, Shop
+from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of, reason_of
 from tests.shop.staff_orders.entries import cancel, draft, enter, link, reread
 
@@ -184,11 +183,3 @@ def test_an_order_from_the_guests_own_session_follows_the_new_account(shop):
 def test_a_guests_idempotency_key_is_not_carried_over(shop, shard):
     order = shop.kept(shard)
     assert shop.groups[shard].query(lambda t: by_id(t, order["id"])).key is None
-
-
-@pytest.mark.full
-def test_the_call_waits_for_the_upgrade(shard):
-    shop = Shop(version=versions.V14)
-    assert code_of(shop.kept, shard) == "unavailable"
-    shop.ask("delete_account", shop.ada, **PASSWORD)
-    shop.stop()

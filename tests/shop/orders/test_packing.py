@@ -4,9 +4,7 @@ import json
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.calls import CREATE_TOKEN, PUT_STAFF
 from cartnet.shop.orders.calls import FindOrders
 from cartnet.shop.sessions.users import RIGHTS
 from tests.fake_stripe.server import FakeStripe
@@ -158,13 +156,6 @@ def test_a_manager_may_help_a_packer_to_log_in(shop):
 
     assert shop.attempt("create_reset", manager, user="pia") == "ok"
     assert shop.attempt("create_reset", helpdesk, user="pia") == "forbidden"
-
-
-@pytest.mark.parametrize("call", [PUT_STAFF, CREATE_TOKEN], ids=lambda call: call.name)
-def test_only_granting_packing_shuts_out_the_previous_release(call):
-    for right in RIGHTS:
-        needed = call.argument_versions.required_version({"rights": [right]})
-        assert needed == (versions.V15 if right == "packing" else 0)
 
 
 class TestPacking(Packing):

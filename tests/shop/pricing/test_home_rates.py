@@ -51,9 +51,8 @@ def sell(shop, address, table=()):
 
 def assert_modelled(shop, address, table, order):
     lines = [(shop.staff("get_item", item=item), 1) for item in UNITS]
-    is_new = shop.settings.inventory_version >= versions.V15
     settings = shop.staff("get_settings")
-    model = price_order(lines, settings, address, table=table, has_home_rates=is_new)
+    model = price_order(lines, settings, address, table=table)
     taxes = {Fraction(t["rate"]): (t["net"], t["tax"]) for t in order.get("taxes", ())}
     assert (order["total"], taxes) == (model.total, model.taxes)
     assert order.get("tax_place") == model.tax_place
@@ -171,13 +170,6 @@ def test_the_tax_tables_0_percent_overrides_a_products_own_rate(shop):
     assert rates(sell(shop, ZURICH, [TableRate("CH", None, "8001", "0")])) == ["0"]
 
 
-@pytest.mark.parametrize("shop", [versions.V14], indirect=True)
-def test_a_products_own_rate_comes_first_until_the_upgrade_ends(shop):
-    shop.change_settings(tax_rates=saved(DE="19", CH="0"))
-    shop.staff("change_item", item="book", tax="7")
-    assert rates(sell(shop, ZURICH)) == ["7", "0"]
-
-
 @pytest.mark.parametrize(
     ("changes", "address", "expected"),
     [
@@ -260,16 +252,6 @@ def test_swaps_and_additions_are_taxed_like_their_order(shop, address, expected)
     assert rates(swapped) == rates(addition) == expected
     *_, replacement = shop.documents(order)
     assert categories(replacement) == {"S" if expected else "G"}
-
-
-@pytest.mark.parametrize("shop", [versions.V14], indirect=True)
-def test_the_old_rule_holds_until_the_upgrade_ends(shop):
-    assert (rates(sell(shop, PARIS)), rates(sell(shop, HELIGOLAND))) == (
-        [],
-        ["19", "7"],
-    )
-    shop.ask("add_to_cart", shop.ada, item="mug", quantity=1)
-    assert shop.ask("quote", shop.ada, address={"country": "ES"})["needs"] is None
 
 
 @pytest.mark.parametrize(

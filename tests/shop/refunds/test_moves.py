@@ -3,7 +3,6 @@
 import msgspec
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.shop.notifications.mails.customer_mail import customer_mail
 from cartnet.shop.notifications.mails.owner_mail import owner_mail
@@ -86,14 +85,6 @@ def test_the_target_must_exist_and_be_paid(shop):
         assert refusal.value.details == {"field": "to", "reason": reason}
 
     assert shop.staff("get_order", order=order["id"])["payment"]["refund"] == "due"
-
-
-def test_the_target_is_checked_during_a_rolling_upgrade():
-    shop = Bookshop(version=versions.V14)
-    order = paid_late(shop)
-    with pytest.raises(ApiError, match="There is no order 999"):
-        move(shop, order, 999)
-    shop.stop()
 
 
 def test_a_repeat_succeeds_after_the_target_is_cancelled(shop):

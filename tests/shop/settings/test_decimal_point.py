@@ -2,9 +2,7 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from tests.shop.market import Market
 
 TEA = {"item": "tea", "name": "Tea", "price": 1250, "stock": 1}
 PARCEL = {"id": "parcel", "name": "Parcel", "price": 590, "countries": ["CH"]}
@@ -54,10 +52,3 @@ def test_only_codes_with_amounts_count(market):
     market.ask("put_discount", market.operator, code="YEN", amount=500)
     with pytest.raises(ApiError, match="discount codes"):
         market.change_settings(currency="CHF")
-
-
-def test_old_rule_holds_until_the_upgrade_ends(request):
-    market = Market(version=versions.OLDEST_SERVED)
-    request.addfinalizer(market.stop)
-    market.ask("put_item", market.operator, **TEA)
-    assert market.change_settings(currency="JPY")["decimals"] == 0

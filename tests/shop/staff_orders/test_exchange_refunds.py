@@ -4,8 +4,7 @@ import pytest
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.replication.objects import group as groups
-from cartnet.shop.staff_orders.calls import CREATE_ORDER, FINISH_PAYMENT_MOVES
+from cartnet.shop.staff_orders.calls import FINISH_PAYMENT_MOVES
 from tests.shop.books.bookshop import Bookshop
 from tests.shop.refusals import code_of
 from tests.shop.staff_orders.entries import MUG, cancel, draft, enter, link, reread
@@ -188,40 +187,6 @@ def test_refund_and_cancellation_wait_for_a_pending_exchange(shop):
     assert out(shop) == (0, 1)
 
 
-def test_older_balancer_that_has_dropped_false_restocks_nothing(shop):
-    order = sell(shop)
-    arguments = quote(shop, order)["arguments"]
-    forwarded = arguments | {"by": "operator"}
-
-    shop.wait(
-        shop.clients["s1"].call(CREATE_ORDER.name, forwarded, key="k", resend=True)
-    )
-
-    assert out(shop) == (3, 1)
-    enter(shop, arguments, key="k", restock_returned=False)  # The hash is the same.
-    assert out(shop) == (3, 1)
-
-
-def test_old_default_applies_while_an_older_release_writes(shop, monkeypatch):
-    """On PostgreSQL, that can be so although the format version is new."""
-    monkeypatch.setattr(groups, "writers_version", lambda _: versions.V14)
-    order = sell(shop)
-    exchange(shop, order)
-
-    shop.refund(order, lines=[MUG])
-
-    assert out(shop) == (2, 1)
-
-
-def test_counts_are_shown_only_once_a_refund_can_name_an_exchange():
-    shop = Bookshop(version=versions.V14)
-    order = sell(shop)
-    exchange(shop, order)
-
-    assert "unit_counts" not in reread(shop, order)
-    shop.stop()
-
-
 def test_refund_from_before_the_upgrade_has_settled_its_debt():
     shop = Bookshop(version=versions.V14)
     order = sell(shop)
@@ -322,23 +287,6 @@ def test_other_refunds_leave_no_unit_uncertain(steps):
             upgrade(shop)
 
     assert count_uncertain(shop, order) == 0
-    shop.stop()
-
-
-def test_code_returns_once_the_inventory_is_upgraded_too():
-    shop = Bookshop(version=versions.V14)
-    shop.staff("put_discount", code="ONCE", percent="10", uses=1)
-    order = sell(shop, discount_code="ONCE")
-    exchange(shop, order, 3)
-    assert out(shop) == (3, 3)  # The old default applies.
-    shop.groups["s1"].upgrade(versions.V15)
-
-    assert code_of(shop.refund, order, lines=[mugs(3)]) == "timeout"
-    shop.groups["it"].upgrade(versions.V15)
-    shop.run(30)
-
-    [code] = shop.staff("list_discounts")["discounts"]
-    assert (code["used"], out(shop)) == (0, (3, 3))
     shop.stop()
 
 

@@ -2,9 +2,8 @@
 
 import pytest
 
-from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from tests.shop.books.bookshop import GERMANY, Bookshop
+from tests.shop.books.bookshop import GERMANY
 from tests.shop.refusals import code_of, reason_of, refusal
 from tests.shop.staff_orders.entries import (
     MUG,
@@ -195,15 +194,6 @@ def test_exchange_leaves_the_original_owed_in_full(shop):
     assert "invoice_days" not in quote["arguments"]
     enter(shop, quote["arguments"])
     assert found(shop, owed_on_invoice=True) == {order["id"]}
-
-
-def test_shop_of_the_previous_format_has_no_invoice_orders():
-    shop = Bookshop(version=versions.V14)
-    shop.buy()
-
-    assert counts(shop) == (0, 0)
-    assert code_of(found, shop, overdue=True) == "unavailable"
-    shop.stop()
 
 
 class TestDueDates(DueDates):

@@ -4,8 +4,8 @@ from functools import partial
 
 import pytest
 
+from cartnet.base.errors import ApiError
 from cartnet.shop.orders import rules as orders
-from tests.shop.memory import older_web_server
 from tests.shop.refusals import reason_of
 from tests.shop.staff_orders.entries import (
     MUG,
@@ -13,7 +13,6 @@ from tests.shop.staff_orders.entries import (
     cancel,
     draft,
     enter,
-    reread,
     token,
 )
 
@@ -216,9 +215,7 @@ def test_a_shipped_order_is_reported_before_an_unfit_method(shop, original):
     assert reason_of(enter, shop, addition(original, SOFA)) == "shipped"
 
 
-def test_a_web_server_of_the_previous_release_cannot_accept_and_need_not(
-    shop, original
-):
+def test_the_shard_checks_an_order_without_any_shipping(shop, original):
     offer_sofa(shop, NO_BULKY)
     args = addition(original, SOFA, shipping_method="parcel", by="operator")
     find = partial(orders.by_id, order=original["id"])
@@ -226,19 +223,8 @@ def test_a_web_server_of_the_previous_release_cannot_accept_and_need_not(
         each for name, each in shop.shards.items() if shop.groups[name].query(find)
     ]
 
-    shop.wait(shard.call("create_order", args, key="k", resend=True))
-
-    assert len(reread(shop, original)["copies"]) == 1
-
-
-def test_nothing_is_refused_while_a_web_server_would_reject_any_shipping(
-    shop, original
-):
-    offer_sofa(shop, NO_BULKY)
-    arguments = addition(original, SOFA, shipping_method="parcel")
-
-    with older_web_server():
-        assert shipping_of(enter(shop, arguments)) == ("parcel", 0)
+    with pytest.raises(ApiError, match="send any_shipping"):
+        shop.wait(shard.call("create_order", args, key="k", resend=True))
 
 
 def test_an_uneven_exchange_gets_a_method_that_fits(shop, original):

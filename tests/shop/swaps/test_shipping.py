@@ -3,7 +3,6 @@
 import pytest
 
 from cartnet.base.errors import ApiError
-from tests.shop.memory import older_web_server
 from tests.shop.swaps.shop import quantities, units
 
 pytestmark = pytest.mark.standard
@@ -46,21 +45,11 @@ def test_a_retry_is_not_judged_by_the_lines_that_it_has_swapped(shop):
     assert shop.swap(order, key="once") == swapped
 
 
-def test_a_web_server_of_the_previous_release_cannot_accept_and_need_not(shop):
+def test_the_shard_checks_a_swap_without_any_shipping(shop):
     shop.put("sofa", shipping_class="bulky")
     shop.change_settings(shipping_methods=[LETTER | {"excluded_classes": ["bulky"]}])
     order = shop.paid()
     args = {"order": order["id"], "swaps": [units(to="sofa")], "by": "operator"}
 
-    shop.wait(shop.shards["s1"].call("swap_items", args, key="k", resend=True))
-
-    assert quantities(shop.get(order)) == {"sofa": 1}
-
-
-def test_nothing_is_refused_while_a_web_server_would_reject_any_shipping(shop):
-    shop.put("sofa", shipping_class="bulky")
-    shop.change_settings(shipping_methods=[LETTER | {"surcharges": [SURCHARGE]}])
-    order = shop.paid()
-
-    with older_web_server():
-        assert quantities(shop.swap(order, units(to="sofa"))) == {"sofa": 1}
+    with pytest.raises(ApiError, match="send any_shipping"):
+        shop.wait(shop.shards["s1"].call("swap_items", args, key="k", resend=True))

@@ -57,12 +57,12 @@ def late_payment(matched_by: str, status: str, amount: int = 200) -> dict[str, A
     return {"payment": payment, "refunds": [{"id": "cancellation", "status": status}]}
 
 
-def test_upgrade_settles_only_a_payment_that_the_successor_has() -> None:
+def test_a_late_payment_may_not_change() -> None:
     due = late_payment("reference", "due")
-    read_repeatedly(due, late_payment("reference", "done"))
+    read_repeatedly(due, due)
     for versions in [
-        (late_payment("amount", "due"), late_payment("amount", "done")),
-        (due, late_payment("reference", "done", amount=201)),
+        (due, late_payment("reference", "done")),
+        (due, late_payment("reference", "due", amount=201)),
     ]:
         with pytest.raises(GuaranteeViolation, match="F1 an order event is the same"):
             read_repeatedly(*versions)

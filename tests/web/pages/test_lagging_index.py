@@ -5,8 +5,6 @@ from typing import Any
 import pytest
 from twisted.internet.defer import Deferred
 
-from cartnet.base import versions
-from cartnet.shop.assembly.definitions import downgrade_arguments
 from cartnet.shop.catalogue.commands import (
     AddImportItems,
     BeginImport,
@@ -159,9 +157,3 @@ class LaggingIndexTests(PagesTestCase):
         self.put("hat", category="Men")
 
         self.assertIn("hat", related_on(self.read_after_waiting(SHIRT)))
-
-
-@pytest.mark.parametrize("call", ["find_items", "list_categories"])
-def test_an_older_inventory_is_not_sent_may_lag(call: str) -> None:
-    args = {"limit": 1, "may_lag": True}
-    assert downgrade_arguments(versions.V14, call, args) == {"limit": 1}

@@ -125,7 +125,7 @@ class LeaseTests(CachingTestCase):
 
         self.assertIn(b"bulb", self.get("/items/lamp"))
 
-    def test_older_inventory(self) -> None:
+    def test_refused_poll(self) -> None:
         self.poll_error = "bad_request"
         self.get("/")
 

@@ -119,18 +119,6 @@ class RedirectTests(PagesTestCase):
         self.put("tie", category="Men")
         self.check({"/collections/men": "/categories/Men"})
 
-    def test_older_inventory_knows_no_former_categories(self) -> None:
-        self.put("hat", category="Men > Hats")
-        send = self.console.shop.send
-
-        def refuse(member, call, *args, **options):
-            if call == "get_category_history":
-                return fail(ApiError("bad_request", "There is no such call."))
-            return send(member, call, *args, **options)
-
-        self.patch(self.console.shop, "send", refuse)
-        self.check({"/collections/hats": "/categories/Men/Hats", "/collections/x": 404})
-
     def test_renamed_category(self) -> None:
         self.put("hat", category="Men > Hats")
         self.rename("Men", "Für ihn")

@@ -119,7 +119,7 @@ def sql_conditions(
         conditions.append(IS_OWED_ON_DELIVERY)
     if criteria.owed_on_invoice or criteria.overdue:
         overdue_at = criteria.now if criteria.overdue else None
-        owed, times = due_dates.owed_sql(tables, overdue_at)
+        owed, times = due_dates.owed_sql(overdue_at)
         conditions.append(f"log_index IN (SELECT log_index FROM orders WHERE {owed})")  # noqa: S608
         values += times
     if criteria.uninvoiced:

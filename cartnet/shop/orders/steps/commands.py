@@ -2,7 +2,6 @@
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 
@@ -27,7 +26,6 @@ class FollowOrder(Command, frozen=True, tag="follow_order"):
     :ivar copied: The new contact, if the step copies one.
     """
 
-    since = versions.V15
     locks = (Lock.FOLLOW_UPS, Lock.ORDER)
 
     order: str

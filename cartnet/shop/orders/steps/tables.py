@@ -6,7 +6,6 @@ from typing import Final
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import stored
@@ -104,8 +103,6 @@ def find(tables: Tables, target: OrderRow) -> OrderStepRow | None:
 
 def find_all(tables: Tables) -> list[OrderStepRow]:
     """Return a shard's steps, oldest first. Most of the time there are none."""
-    if not versions.STEPS_TABLE.is_available(group.version(tables)):
-        return []
     return tables.select(OrderStepRow, "TRUE ORDER BY step, log_index")
 
 

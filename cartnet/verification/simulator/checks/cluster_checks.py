@@ -329,8 +329,6 @@ class ClusterChecks:
 
         def applied(cursor: Any, index: int, command: bytes, result: object) -> None:
             model.outcome = Outcome(cursor, result)
-            if isinstance(model, ShardModel):
-                model.format_version = committed_log.version(index)
             model.apply(index, command)
             if committed_log.version(index) < versions.OLDEST_SERVED:
                 return  # The previous release has founded the group before raising it.

@@ -14,7 +14,6 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from cartnet.base import versions
 from cartnet.base.limits import STOCK_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification import price_model
@@ -205,7 +204,7 @@ class InventoryModel(LogModel):
         elif self._initialised and kind not in ("note_ahead", "record_currency"):
             before = dict(self.offers.items)
             self._dispatch(index, kind, command)
-            if kind in succession_model.COMMANDS and self._version() >= versions.V15:
+            if kind in succession_model.COMMANDS:
                 succession_model.pass_on(self.offers, before, kind, self.date)
             if paths := self.imports.follow_rename(self.outcome.cursor):
                 self.offers.swap_categories(*paths)
@@ -442,10 +441,6 @@ class InventoryModel(LogModel):
         """
         sql = "SELECT minimum_version FROM machine"
         return bool(self.outcome.cursor.execute(sql).fetchone()[0])
-
-    def _version(self) -> int:
-        sql = "SELECT version FROM machine"
-        return int(self.outcome.cursor.execute(sql).fetchone()[0])
 
     def _may_change(self, session: str | None) -> bool:
         if session is None or session in self._sessions:

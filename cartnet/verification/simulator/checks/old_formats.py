@@ -15,7 +15,7 @@ class OldFormatChecker:
     """Checks the start of each log in one group, including uncommitted entries.
 
     No command may precede the entry that raises the group to ``OLDEST_SERVED``. Only
-    the previous release is exempt, because its leaders found a group at any format.
+    the previous release is exempt, because its leaders may found a group earlier.
     """
 
     def __init__(self, committed_log: CommittedLog, tally: Tally) -> None:

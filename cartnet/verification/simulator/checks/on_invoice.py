@@ -9,7 +9,6 @@ For the manual:
 
 from typing import Any, Final
 
-from cartnet.base import versions
 from cartnet.shop.customers.deletion import OPEN_ORDER_SECONDS_MAX
 from cartnet.verification.order_checks import INVOICE_ORDER_CHECKS
 from cartnet.verification.simulator.checks.shard_model import ShardModel
@@ -27,8 +26,6 @@ _ERASED_DEBTS: Final = (
 
 def check_entry(model: ShardModel, cursor: Any, index: int, tally: Tally) -> None:
     """Check a shard's orders on invoice after the log entry at ``index``."""
-    if model.format_version < versions.V15:
-        return
     found = {name: (days, due_at) for name, days, due_at in cursor.execute(_TERMS)}
     expected = {
         name: (order.invoice_days, order.due_at)

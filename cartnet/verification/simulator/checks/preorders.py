@@ -4,16 +4,13 @@ import json
 from collections.abc import Iterable
 from typing import Any
 
-from cartnet.base import versions
-from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import Tables
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
 from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.workload.clerks.maker import ITEM
 from cartnet.verification.workload.findings import Tally
 
 _WAITING = "SELECT order_id, delivery FROM orders WHERE held_by LIKE '%preorder:%'"
-_LINES = """SELECT order_id, log_index, item, preorder_date, texts, {label}
+_LINES = """SELECT order_id, log_index, item, preorder_date, texts, choice_label
     FROM orders JOIN order_lines USING (log_index) WHERE placed_at NOT NULL"""
 
 
@@ -75,10 +72,7 @@ def check_lines(
     model: ShardModel, inventory: InventoryModel, cursor: Any, tally: Tally
 ) -> None:
     """Compare each line with the item that was sold, and the texts that were sent."""
-    # A shard that was just added may not have reached the format with this column.
-    has_labels = group.version(Tables(cursor)) >= versions.V15
-    query = _LINES.format(label="choice_label" if has_labels else "NULL")
-    for name, index, item, date, stored, label in cursor.execute(query).fetchall():
+    for name, index, item, date, stored, label in cursor.execute(_LINES).fetchall():
         order, key = model.orders.known[name], (model.group_id or "", index)
         texts = {each["text"]: each["quantity"] for each in json.loads(stored or "[]")}
         sent: dict[str, int] = {} if order.is_erased else order.texts.get(item, {})

@@ -5,7 +5,6 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
 
-from cartnet.base import versions
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification.simulator.checks.inventory_model import DAY_SECONDS
 from cartnet.verification.simulator.checks.log_model import LogModel
@@ -49,7 +48,6 @@ class ShardModel(LogModel):
     :ivar orders: the shard's orders and their events.
     :ivar changes: the swaps of those orders, and the verdicts on changes to them.
     :ivar following: the steps by which linked orders follow each other.
-    :ivar format_version: the shard's format version at the entry that is applied.
     """
 
     def __init__(self) -> None:
@@ -67,7 +65,6 @@ class ShardModel(LogModel):
         self._sessions: dict[str, str] = {}
         self._created_at: dict[str, int] = {}
         self._epoch = 0
-        self.format_version = versions.NEWEST
 
     def apply(self, index: int, payload: bytes) -> None:
         command = self.read(payload)
@@ -203,8 +200,7 @@ class ShardModel(LogModel):
     def _anonymise(self, name: str) -> None:
         self.orders.known[name].is_erased = True
         self.orders.erase_messages(name)
-        if self.format_version >= versions.V15:
-            self.orders.erase_reference(name)
+        self.orders.erase_reference(name)
 
     def _migrate(self, name: str) -> None:
         """Follow the migration's decision, but only as far as the original allows."""
@@ -323,18 +319,14 @@ class ShardModel(LogModel):
             order.is_reduced = "staff_discount" in command["choice"]
             if order.ships_with:
                 may_begin = self.changes.may_add(command, self.outcome.result)
-            elif "returned" in entry and self._has_steps:
+            elif "returned" in entry:
                 may_begin = self._exchanges.may_begin(order)
             else:
                 may_begin = not order.follows or self.orders.may_follow(order, command)
             if may_begin:
                 name = f"{self.group_id}-{index}"
                 self.orders.begin(name, order)
-                self.following.link(index, name, has_steps=self._has_steps)
-
-    @property
-    def _has_steps(self) -> bool:
-        return self.format_version >= versions.V15
+                self.following.link(index, name)
 
     def _finish_checkout(
         self, order: str, decision: dict[str, Any], payment_seconds: int = 0
@@ -364,10 +356,9 @@ class ShardModel(LogModel):
                 model.has_saved_settings = True
                 model.currency = breakdown.get("currency")
                 payment_seconds = breakdown.get("payment_seconds", 0)
-            if model.entry and self.format_version >= versions.V15:
+            if model.entry:
                 self._owners.place(order)
-            has_a_day = model.entry and self.format_version >= versions.V15
-            if payment_seconds and (model.ships_with or has_a_day):
+            if payment_seconds and (model.ships_with or model.entry):
                 payment_seconds = max(payment_seconds, DAY_SECONDS)
         self.orders.finish(
             order,
@@ -387,7 +378,7 @@ class ShardModel(LogModel):
             return
         if self.following.blocks(kind, command):
             return
-        if self._has_steps and self._exchanges.blocks(kind, command):
+        if self._exchanges.blocks(kind, command):
             return
         order = self.orders.known.get(command["order"])
         before = order and Snapshot.of(order)
@@ -397,7 +388,7 @@ class ShardModel(LogModel):
         if kind == "ship_order":
             self.orders.ship(command, self.date, is_refused=is_refused)
         decided = self._change_order(kind, by, command, is_staff=staff is not None)
-        if before and self._has_steps:
+        if before:
             self.following.pass_on(index, kind, command, before)
         if decided and key is not None:
             self.keys[by, key] = kind
@@ -411,7 +402,7 @@ class ShardModel(LogModel):
         was_placed = order is not None and order.status == "placed"
         decided = self.orders.apply(kind, by, command, self.date, is_staff=is_staff)
         self.orders.accept_changes(name, kind, cursor)
-        if order and was_placed and order.status == "cancelled" and self._has_steps:
+        if order and was_placed and order.status == "cancelled":
             self._exchanges.limit_restock(name, cursor)
         return decided
 

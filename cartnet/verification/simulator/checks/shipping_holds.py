@@ -100,9 +100,8 @@ def _has_withdrawal_holds(cluster: SimulatedCluster) -> bool:
     saved = row and SettingsRow(*row)
     if not saved or not saved.version:
         return False
-    # Before format version 15, the table lacks the column.
-    is_turned_on = len(row) > 4 and saved.withdrawal_holds
-    return bool(is_turned_on or json.loads(saved.settings).get("withdrawal_holds"))
+    in_json = json.loads(saved.settings).get("withdrawal_holds")
+    return bool(saved.withdrawal_holds or in_json)
 
 
 def _list_outdated_events(cursor: Any, flags: dict[str, str | None]) -> Iterator[str]:

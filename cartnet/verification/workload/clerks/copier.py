@@ -114,12 +114,10 @@ class Copier(Clerk):
         reason = done.error.details.get("reason") if done.error else None
         if reason:
             self.tally.reached[f"a copy was refused with {reason}"] += 1
-        # Neither call is repeated, because an older balancer would respond differently.
         if done.error and done.error.code == "conflict" and reason in _UNFIT_SHIPPING:
             accepted = {**args, "any_shipping": True}
             done = await self.call(NAME, "create_order", accepted, key=self.new_key())
-        else:
-            await self.maybe_reuse_key(done)
+        await self.maybe_reuse_key(done)
         return dict(done.response) if done.outcome == "ok" else None
 
     async def _interfere(self, order: _Order) -> None:

@@ -57,8 +57,7 @@ class Swapper(Copier):
         reason = done.error.details.get("reason") if done.error else None
         if reason in ("not_shippable", "surcharge_differs"):
             accepted = {**args, "any_shipping": True}
-            await self.call(NAME, "swap_items", accepted, key=self.new_key())
-            return  # A balancer of the previous release would refuse a repeat.
+            done = await self.call(NAME, "swap_items", accepted, key=self.new_key())
         if reason in ("tax_differs", "shipping_differs") and self.random.random() < 0.7:
             items = [swap[side] for swap in swaps for side in ("item", "to")]
             await gather(map(self._reset_terms, dict.fromkeys(items)))
@@ -94,7 +93,6 @@ class Swapper(Copier):
             swaps.append({"item": line["item"], "quantity": units, "to": to})
             if random.random() < 0.2:
                 swaps[-1]["texts"] = []
-            # A choice shows that the upgrade has ended, which `old_texts` waits for.
             if units == 1 and line.get("choice_label") and line.get("texts"):
                 text = random.choice(line["texts"])["text"]
                 swaps[-1]["old_texts"] = [{"text": text, "quantity": 1}]

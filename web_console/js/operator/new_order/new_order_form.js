@@ -201,8 +201,7 @@ export class OrderForm {
     const { field: path, reason } = error.details;
     if (this.copy.link.replaces && NOT_REPLACEABLE.test(reason))
       return setChildren(this.problem, this.copy.refusal(error.message));
-    if (this.#isAccountUnavailable(error))
-      return setChildren(this.problem, this.#offerGuestOrder());
+    if (reason === "account_unavailable") return setChildren(this.problem, this.#offerGuestOrder());
     if (this.addition.showShippingRefusal(error)) return;
     const refusal = this.addition.refusal(error);
     if (refusal) return setChildren(this.problem, refusal);
@@ -217,12 +216,6 @@ export class OrderForm {
     else showFieldError(field, error);
     field.element.closest("details")?.setAttribute("open", "");
     if (isFocused) field.input.focus();
-  }
-
-  /** Return whether the picked account's shard is down, or is still being upgraded. */
-  #isAccountUnavailable(/** @type {ApiError} */ { details }) {
-    const isTooEarly = Boolean(details.upgrading && this.buyer.owner.user);
-    return isTooEarly || details.reason === "account_unavailable";
   }
 
   /** Create the notice that offers to do without the account. */
@@ -305,7 +298,8 @@ export class OrderForm {
       if (!(error instanceof ApiError)) throw error;
       const { code, details } = error;
       // An unavailable account means that this attempt created nothing. An earlier one may have.
-      const isOpen = this.#isAccountUnavailable(error) ? !!this.#unconfirmed : error.isTransient;
+      const isAccountDown = error.details.reason === "account_unavailable";
+      const isOpen = isAccountDown ? !!this.#unconfirmed : error.isTransient;
       this.inputs.disabled = isOpen || (!!this.#unconfirmed && code === "unauthenticated");
       this.#unconfirmed = this.inputs.disabled ? request : null;
       if (request) storeRequest(this.user, this.#unconfirmed);

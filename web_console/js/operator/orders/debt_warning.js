@@ -1,8 +1,7 @@
 // @ts-check
 // The warning that a customer whose data is about to be erased still owes money.
-// The server keeps a debtor only for 90 days, and not at all until a rolling upgrade has ended.
+// The server keeps a debtor only for 90 days.
 
-import { api } from "../../lib/api.js";
 import { formatMoney } from "../../lib/format.js";
 import { isBilled } from "../../lib/invoice_terms.js";
 import { warningNotice } from "../widgets/error_notice.js";
@@ -51,9 +50,7 @@ export function possibleDebtWarning() {
  */
 export function loadDebtWarning(customer, willBeErased = () => true) {
   return attempt(async () => {
-    // A shop refuses the filter for invoices during an upgrade, when it has none yet.
-    const { owed_on_invoice: invoices } = await api("GET", "/order-counts");
-    const filters = ["owed_on_delivery", ...(invoices ? ["owed_on_invoice"] : [])];
+    const filters = ["owed_on_delivery", "owed_on_invoice"];
     const found = await Promise.all(
       filters.map((filter) => findNewestOrders({ ...customer, [filter]: true }, Infinity)),
     );

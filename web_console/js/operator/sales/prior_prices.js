@@ -75,7 +75,7 @@ export function reductionsSection({ shop, account }) {
     notice.input.placeholder = "Default";
     if (!account.hasPermission("catalogue")) return;
     const list = await listSales().catch(() => null);
-    if (list) notice.input.placeholder = String(list.notice_days ?? "No limit");
+    if (list) notice.input.placeholder = String(list.notice_days);
   };
   return {
     description:

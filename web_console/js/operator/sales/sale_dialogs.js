@@ -65,7 +65,7 @@ export function editSale(shop, sale, list, { done, reload }) {
   const unreduced = new UnreducedItems();
   const draw = () => {
     setText(period, describePeriod(shop, start.value, end.value));
-    setText(notice, describeNotice(shop, list.notice_days ?? Infinity, start.value));
+    setText(notice, describeNotice(shop, list.notice_days ?? 0, start.value));
     notice.hidden = sale?.state === "running";
     setText(overlap, describeOverlap(others, start.value, end.value));
     preview.show(selection.isEmpty ? null : selection.value, exclusions.names, percent.value);

@@ -17,17 +17,10 @@ const NO_MAIL = gettext(
 );
 
 /** Request a reset link for the accounts that have `name` as their email address or username. */
-async function requestLink(name, key) {
-  const send = (body) => api("POST", "/password-reset", { body, key });
+function requestLink(name, key) {
   const email = normaliseEmail(name);
-  if (emailError(email) !== "") return send({ username: name });
-  try {
-    return await send({ email });
-  } catch (error) {
-    // Until an upgrade has finished, the shop finds accounts only by their names.
-    if (error.code !== "bad_request" && !error.details?.upgrading) throw error;
-    return send({ username: name });
-  }
+  const body = emailError(email) === "" ? { email } : { username: name };
+  return api("POST", "/password-reset", { body, key });
 }
 
 /** Create the view for /#/forgot. */

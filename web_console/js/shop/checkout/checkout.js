@@ -176,10 +176,6 @@ export class Checkout extends Store {
       this.session.onUnauthenticated();
     } else if (error.outcomeUnknown) {
       this.#scheduleRetry("unknown");
-    } else if (this.record.delivery_digest && error.message.includes('"expected_delivery"')) {
-      // A server of the previous release does not know this argument, which a retry may omit.
-      this.record.delivery_digest = undefined;
-      this.#send();
     } else if (!mayBePlaced && fieldOf(error) !== null) {
       this.#refuse();
     } else if (error.isTransient || error.code === "rate_limited") {

@@ -1,7 +1,4 @@
-"""A reference model of how exchanges affect refunds and cancellations.
-
-It applies from format version 15 on.
-"""
+"""A reference model of how exchanges affect refunds and cancellations."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator

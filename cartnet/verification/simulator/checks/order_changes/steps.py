@@ -99,19 +99,17 @@ class FollowingModel:
                 if (other.status, other.tracking) == ("placed", before.tracking):
                     self.steps[target] = StepModel(index, "tracking", name, by, numbers)
 
-    def link(self, index: int, name: str, *, has_steps: bool) -> None:
+    def link(self, index: int, name: str) -> None:
         """Link an order that has just begun to its first order, or to its additions.
 
         A successor takes its original's place: it adopts the original's additions, or
         else becomes an addition to the original's first order.
-
-        :param has_steps: False while the shard is too old to store steps.
         """
         known = self._orders.known
         new = known[name]
         if new.ships_with:
-            self._list(new.ships_with, name, keeps_cancelled=has_steps)
-        if not has_steps or "replaces" not in new.entry:
+            self._list(new.ships_with, name)
+        if "replaces" not in new.entry:
             return
         additions = self._listed[name] = self._additions_to_chain(new.follows)
         for addition in additions:
@@ -154,15 +152,10 @@ class FollowingModel:
                 target.added_to = stored.source
                 self._orders.record(order, date, "adopted", stored.by, None)
             case "list":
-                self._list(order, stored.source, keeps_cancelled=True)
+                self._list(order, stored.source)
 
-    def _list(self, first: str, name: str, *, keeps_cancelled: bool) -> None:
-        kept = [
-            each
-            for each in self._existing(first)
-            if keeps_cancelled or self._orders.known[each].status != "cancelled"
-        ]
-        self._listed[first] = [*kept, name]
+    def _list(self, first: str, name: str) -> None:
+        self._listed[first] = [*self._existing(first), name]
 
     def _existing(self, first: str) -> list[str]:
         return [e for e in self._listed.get(first, ()) if e in self._orders.known]
