@@ -94,7 +94,7 @@ def shut_out_by(call, given, *, is_staff=True):
         return is_staff
 
     gate.require = require
-    args = msgspec.convert(given, Parcel)
+    args = msgspec.convert(given, call.arguments)
     route = gate.wrap(call, handle, check)
     return result_of(route(RequestContext(None, None, call, args, 3.0)))
 

@@ -5,6 +5,8 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.versions import OLDEST_SERVED
+from cartnet.shop.assembly.definitions import CALLS
 from cartnet.verification.workload.caller import ClientContext, WorkloadClient
 from cartnet.verification.workload.findings import GuaranteeViolation, Tally
 from cartnet.verification.workload.history import Operation, OperationHistory
@@ -71,16 +73,18 @@ class WorkloadClientTests(SynchronousTestCase):
     def test_blocked_upgrade(self) -> None:
         """Only a new feature is abandoned, and only if the upgrade cannot finish."""
         self.caller.retry_probability = 1.0
-        for is_blocked, right, outcome in (
-            (True, "packing", "unknown"),
-            (True, "orders", "ok"),
-            (False, "packing", "ok"),
+        self.patch(CALLS["create_token"], "since", OLDEST_SERVED + 1)
+        token = "create_token", {"name": "app", "rights": ["orders"]}
+        item = "change_item", {"item": "A", "price": 1}
+        for is_blocked, (name, args), outcome in (
+            (True, token, "unknown"),
+            (True, item, "ok"),
+            (False, token, "ok"),
         ):
             self.caller.is_upgrade_blocked = is_blocked
             self.answer(error("timeout"))
             self.group.world.clock.callLater(5, self.answer, ok())
-            args = {"name": "app", "rights": [right]}
-            call = self.caller.call("operator", "create_token", args, key="k1")
+            call = self.caller.call("operator", name, args, key="k1")
             self.assertEqual(self.group.run(call).outcome, outcome)
             self.group.run(self.caller.pause(5))
 
