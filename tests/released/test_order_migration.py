@@ -1,13 +1,21 @@
-"""The orders that the previous release wrote pass to their customers, or are erased."""
+"""The orders that release 0.13.0 wrote pass to their customers, or are erased.
+
+``copies-0.13.0.tar.xz`` has the shop of ``tests/shop/customers/copied_orders.py`` as
+that release stored it: ``replicas/db/`` and ``postgresql/dump.sql``. Beside each is an
+``orders.json`` with staff's view of each order and its future owner, by label. No later
+release writes such orders, so the archive can never be made again.
+"""
 
 import json
+import shutil
 import sys
+import time
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.released import LATEST, source
+from tests.released import clock, extract
 from tests.released.files import without_new_fields
 from tests.released.rolling_shop import (
     ONE_REPLICA_EACH,
@@ -16,8 +24,9 @@ from tests.released.rolling_shop import (
     start,
     wait_until_started,
 )
+from tests.released.stored.shop import set_database_clock
 from tests.shop.customers.copied_orders import CopiedOrders
-from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.clusters import BOOKS_WARNINGS, ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 
@@ -65,26 +74,28 @@ def comparable(order: Any) -> Any:
 
 @pytest.mark.parametrize("engine", ["replicas", "postgresql"])
 def test_migration(engine: str, tmp_path: Path, request: pytest.FixtureRequest) -> None:
+    extract("copies-0.13.0", tmp_path)
+    stored = tmp_path / engine
+    record = json.loads((stored / "orders.json").read_text())
+    before, stopped_at = record["orders"], record["stopped_at"]
     groups, options = ONE_REPLICA_EACH, {}
     if engine == "postgresql":
-        database = request.getfixturevalue("server").database("order_migration")
-        groups, options = {"lb": 1}, {"engine": database}
+        server = request.getfixturevalue("server")
+        groups, options = {"lb": 1}, {"engine": server.database("order_migration")}
+        server.sql((stored / "dump.sql").read_text("utf-8"), "order_migration")
+        set_database_clock(server, "order_migration", stopped_at - time.time())
     folder = tmp_path / "cluster"
     with temporary_cluster(folder, groups, extra=OPERATOR, **options) as cluster:
-        start(cluster, "all", code=source(LATEST))
-        wait_until_started(cluster, "all")
-        shop = CopiedOrders(connect(cluster))
-        shop.fill()
-        before = shop.read()
-        cluster.stop("all")
+        if engine == "replicas":
+            shutil.copytree(stored / "db", cluster.folder / "db")
+        else:
+            cluster.warnings += BOOKS_WARNINGS  # Loading a dump is a restore.
+        shop = CopiedOrders(connect(cluster), before, record["owners"])
 
-        start(cluster, "all", wrapper=(sys.executable, "-c", KILLED_MIDWAY))
-        if engine == "postgresql":
-            wait_until_started(cluster, "all")
-            assert without_new_fields(shop.read(), before) == before
-            finish_upgrade(cluster)
+        dated = sys.executable, clock.__file__, str(stopped_at)
+        start(cluster, "all", wrapper=(sys.executable, "-c", KILLED_MIDWAY, *dated))
         cluster.wait_until_killed("all")
-        start(cluster, "again")
+        start(cluster, "again", wrapper=dated)
         wait_until_started(cluster, "again")
         eventually(lambda: owners_of(shop.read()) == shop.owners, "the migration")
 
@@ -92,10 +103,6 @@ def test_migration(engine: str, tmp_path: Path, request: pytest.FixtureRequest) 
         cluster.stop()
         if engine == "replicas":
             assert cluster.tool("check").stdout.endswith("clean\n")
-
-
-def finish_upgrade(cluster: ProcessCluster) -> None:
-    assert "the upgrade is finished" in cluster.admin_command("finish-upgrade")
 
 
 def owners_of(orders: dict[str, Any]) -> dict[str, str]:
