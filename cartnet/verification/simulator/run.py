@@ -277,11 +277,7 @@ class Simulation:
     def _patch_release(self, patches: MonkeyPatcher, module: Importer) -> None:
         """Add the patches that adapt one release to this run."""
         # Let staff resend confirmations, although no simulated shop has mail.
-        if module is current_module:
-            name = "shop.notifications.confirmation_handlers"
-        else:
-            name = "shop.confirmations.routes"
-        routes = module(name).ConfirmationRoutes
+        routes = module("shop.notifications.confirmation_handlers").ConfirmationRoutes
         patches.addPatch(routes, "_require_mail", lambda *_: succeed(None))
         options, tables = self._options, module("replication.objects.tables")
         patches.addPatch(tables, "OBJECTS_CACHED_MAX", options.objects_kept)
