@@ -153,8 +153,10 @@ class StaffOrderHandlers:
                 "The inventory is not responding, so the order was not created. Try"
                 " again later.",
             ) from None
+        if refusal is None:
+            return
         # An earlier attempt with this key may have begun the order meanwhile.
-        if refusal and await dispatcher.read_linearizable(context, find_parcel):
+        if await dispatcher.read_linearizable(context, find_parcel):
             raise refusal
 
     async def _find_default_method(

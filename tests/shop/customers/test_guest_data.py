@@ -232,7 +232,7 @@ def test_erasure_removes_the_staffs_messages_but_no_reference(request, version, 
     paid = shop.pay(buy(shop, new_guest(shop)))
     order, message = {"order": paid["id"]}, {"note": "Dear Ada"}
     shop.staff("mark_order", **order, delivery="shipped", **message)
-    shop.staff("cancel_order", **order, reason="Dear Ada")
+    shop.staff("cancel_order", **order, reason="Dear Ada", returned=True)
     shop.staff("confirm_refund", **order, **message)
 
     shop.staff("erase_guest", email=EMAIL)
