@@ -49,8 +49,12 @@ class RestoredShop:
         )
 
     def play(self) -> None:
-        cluster, loss = self.cluster, self._random.choice(sorted(LOSSES))
-        self.tally.reached[loss] += 1
+        loss = self._random.choice(sorted(LOSSES))
+        self.lose_payment(loss, is_finished=self._random.random() < 0.75)
+
+    def lose_payment(self, loss: str, *, is_finished: bool) -> None:
+        """:param is_finished: whether staff finish the review before it times out."""
+        cluster = self.cluster
         cluster.start()
         self._call(self._ada, "create_account", username="ada", password="password1")
         self._log_in()
@@ -64,7 +68,7 @@ class RestoredShop:
         cluster.kill(*cluster.replicas)
         cluster.run_for(2 * PAYMENT_SECONDS)
         self._restart_from(survivors, is_restore=loss == "restore")
-        self._review(paid, unpaid)
+        self._review(paid, unpaid, is_finished=is_finished)
 
     def _restart_from(self, survivors: list[str], *, is_restore: bool) -> None:
         """Start the stopped cluster with only one file of each survivor's group."""
@@ -76,7 +80,7 @@ class RestoredShop:
         self.cluster.start()
         self._log_in()
 
-    def _review(self, paid: str, unpaid: str) -> None:
+    def _review(self, paid: str, unpaid: str, *, is_finished: bool) -> None:
         later = self._order()
         self._crash_for(PAYMENT_SECONDS)
         self._expect("P8 no order expires during a review", "unpaid", paid, unpaid)
@@ -85,16 +89,14 @@ class RestoredShop:
         listed = review and {each["id"] for each in review["unpaid"]["orders"]}
         self.tally.require("P8 staff see the orders", listed == {paid, unpaid}, review)
         self._pay(paid)
-        if self._random.random() < 0.75:
+        if is_finished:
             self._call(self._staff, "finish_restore_review")
-            self.tally.reached["finished"] += 1
         else:
             # Running replicas would distrust such a jump of their clocks.
             self.cluster.kill(*self.cluster.replicas)
             for host in self.cluster.world.hosts.values():
                 host.wall_offset += REVIEW_DAYS * 24 * 3600
             self.cluster.start()
-            self.tally.reached["timed out"] += 1
         self._crash_for(3)
         self._log_in()
         self._expect("P8 overdue orders expire after a review", "cancelled", unpaid)

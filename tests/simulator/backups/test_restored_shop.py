@@ -5,14 +5,11 @@ from tests.simulator.restored_swaps import RestoredSwaps
 
 
 def test_every_loss_and_both_endings() -> None:
-    missing = {*LOSSES, "finished", "timed out"}
-    for seed in range(1, 60):
+    for seed, loss in enumerate(LOSSES, 1):
         shop = RestoredShop(seed)
-        shop.play()
-        missing -= shop.tally.reached.keys()
-        if not missing:
-            break
-    assert not missing
+        shop.lose_payment(loss, is_finished=seed != 2)
+
+        assert shop.tally.checks["P8 a review ends"] == 1
 
 
 def test_stock_adds_up_whichever_group_has_more_of_the_swaps() -> None:
