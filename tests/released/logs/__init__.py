@@ -21,6 +21,7 @@ was placed without waiting for payment.
 The modules are::
 
     recording.py    the format of recorded logs, and their replay
+    coverage.py     the previous release's additions, and a log's use of them
     mixed_group.py  a group with one member on each release, which compares the two
     groups.py       a shop's groups, and the release's commands for them
     random_logs.py  runs the actors below
@@ -33,4 +34,5 @@ The modules are::
     version_12.py   the commands that release 0.11.0 added
     version_13.py   the commands that release 0.12.0 added
     version_14.py   the commands that release 0.13.0 added
+    version_15.py   the commands that release 0.14.0 added
 """

@@ -12,7 +12,7 @@ from typing import Final
 import msgspec
 
 from cartnet.base.versions import OLDEST_SERVED
-from tests.released.logs import recording
+from tests.released.logs import coverage, recording
 from tests.released.logs.mixed_group import MixedGroup
 from tests.released.logs.random_logs import SEEDS, run
 from tests.released.logs.recording import Entry, Log
@@ -34,13 +34,19 @@ def list_outcomes(log: Log) -> set[str]:
 
 
 def choose_varied(logs: list[Log]) -> list[Log]:
-    """Return a few logs, each of which adds the most outcomes to the earlier ones."""
-    unseen = {place: list_outcomes(log) for place, log in enumerate(logs)}
+    """Return a few logs, each of which adds the most to the earlier ones.
+
+    The use of the release's additions counts first, and then the outcomes.
+    """
+    unseen = {
+        place: [coverage.list_uses(log), list_outcomes(log)]
+        for place, log in enumerate(logs)
+    }
     chosen = []
     for _ in range(LOGS_PER_GROUP):
-        best = max(unseen, key=lambda place: len(unseen[place]))
-        seen = unseen.pop(best)
-        unseen = {place: outcomes - seen for place, outcomes in unseen.items()}
+        best = max(unseen, key=lambda place: [*map(len, unseen[place])])
+        uses, outcomes = unseen.pop(best)
+        unseen = {place: [u - uses, o - outcomes] for place, (u, o) in unseen.items()}
         chosen.append(logs[best])
     return chosen
 

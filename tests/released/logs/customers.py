@@ -202,9 +202,8 @@ class Customers:
         groups, commands = self._groups, self._commands
         result = groups.shard(command)
         if type(result).__name__ == "RestockBegun" and groups.chance(0.9):
-            groups.inventory(
-                commands.Restock("shard", result.index, result.refund, result.lines)
-            )
+            units = result.refund, result.lines, result.returns_code
+            groups.inventory(commands.Restock("shard", result.index, *units))
             result = groups.shard(commands.FinishRestock(result.order, result.refund))
         return result
 

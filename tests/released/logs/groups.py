@@ -54,11 +54,18 @@ _COMMAND_MODULES: Final = (
     "machines/owner_notices.py",
     "machines/daily_notices.py",
     "accounts/apps/machine.py",
-    "closing/machine.py",
-    "confirmations/machine.py",
+    "books/skipped_numbers.py",
+    "catalogue/deliveries.py",
+    "catalogue/last_imports.py",
+    "catalogue/picture_copies.py",
+    "checkout/closing.py",
+    "customers/migration.py",
+    "kept_orders/rules.py",
+    "notifications/confirmations.py",
     "order_index/machine.py",
     "order_numbers/machine.py",
     "orders/holds/sync.py",
+    "orders/next_number.py",
     "preorders/delays.py",
     "product_reviews/upload_rules.py",
     "staff_orders/machine.py",
@@ -80,6 +87,7 @@ class Groups:
     """The directory, a shard and the inventory, with one clock and source of chance.
 
     :ivar time: the leaders' Unix time.
+    :ivar starts_closed: whether the shop begins closed, and without the demo items.
     """
 
     def __init__(self, seed: int) -> None:
@@ -92,6 +100,9 @@ class Groups:
             for kind in ("balancer", "shard", "inventory")
         }
         self._count = 0
+        self.starts_closed = seed % 3 == 2
+        if self.starts_closed:
+            self.all["inventory"].apply(self.time, self.commands.StartClosed())
         for kind, group in self.all.items():
             group.apply(self.time, self.commands.InitGroup(f"{len(kind):08x}"))
             if seed % 3 == 1:

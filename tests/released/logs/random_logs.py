@@ -8,13 +8,13 @@ from tests import TIMES
 from tests.released.logs.groups import LIMITS, Groups
 from tests.released.logs.mixed_group import MixedGroup
 from tests.released.logs.recording import RequireVersion, patched_limits
-from tests.released.logs.version_14 import Version14Customers, Version14Staff
+from tests.released.logs.version_15 import Version15Customers, Version15Staff
 
-ACTORS: Final = (Version14Staff, Version14Customers)
+ACTORS: Final = (Version15Staff, Version15Customers)
 """The actors that know every command of the release."""
 
 SEEDS: Final = range(10 * (TIMES or 1))
-ACTIONS: Final = 1_200
+ACTIONS: Final = 1_400
 
 
 @cache
@@ -37,6 +37,9 @@ def run(seed: int) -> list[MixedGroup]:
             ):
                 groups.time += groups.random.choices((0, 7, 90_000), (300, 100, 1))[0]
                 action()
+            if new_features:
+                staff.limit_weight()
+                customers.exceed_limits()
             for group in groups.all.values():
                 group.compare_rows(f"{group.index} entries")
                 group.change_group(RequireVersion())

@@ -11,7 +11,7 @@ from typing import Final
 
 import pytest
 
-from cartnet.base.versions import Capability
+from cartnet.base.versions import NEWEST, OLDEST_SERVED, Capability
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.holds import kinds
 from tests.released.logs import recording
@@ -56,8 +56,8 @@ def differs(log: Log) -> bool:
     return False
 
 
-def remove_gate(name: str, patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(old_rules, name, Capability(since=0))
+def move_gate(name: str, since: int, patch: pytest.MonkeyPatch) -> None:
+    patch.setattr(old_rules, name, Capability(since))
     # This table reads the gates when its module is imported.
     patch.setattr(kinds, "KINDS", runpy.run_path(kinds.__file__)["KINDS"])
 
@@ -68,7 +68,19 @@ def test_removing_a_gate_changes_a_log(
 ) -> None:
     """``test_recordings.py`` shows that no log differs with all gates in place."""
     logs = find_evidence(name)
-    remove_gate(name, monkeypatch)
+    move_gate(name, 0, monkeypatch)
+    assert any(map(differs, logs)), f"Record a log in which {name} matters."
+
+
+@pytest.mark.parametrize(
+    "name", [name for name, gate in GATES.items() if gate.since == OLDEST_SERVED]
+)
+def test_latest_logs_depend_on_the_new_rule(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise, nothing would record what the release does behind its own gates."""
+    logs = read_shortest_first(recording.random_logs_path(OLDEST_SERVED))
+    move_gate(name, NEWEST + 1, monkeypatch)
     assert any(map(differs, logs)), f"Record a log in which {name} matters."
 
 

@@ -6,10 +6,16 @@ import msgspec
 import pytest
 
 from cartnet.base import versions
-from tests.released.logs import recording
+from tests.released.logs import coverage, recording
 from tests.released.logs.recording import Difference, Entry, Log, read, replay
 
 FILES = sorted(recording.FOLDER.rglob("*.jsonl*"))
+
+NEVER_LOGGED = {"StaffEntry.account", "StaffEntry.returned_sold"}
+"""Fields of commands that only the rules set, before they store an order."""
+
+OLDER_TABLES = {"epoch"}
+"""The older tables that the random logs leave empty."""
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.name.partition(".")[0])
@@ -36,6 +42,13 @@ def test_every_released_format_has_random_logs() -> None:
     """``python -m tests.released.logs`` records those of the previous release."""
     for version in range(versions.FIRST, versions.OLDEST_SERVED + 1):
         assert recording.random_logs_path(version) in FILES
+
+
+def test_latest_logs_use_every_addition() -> None:
+    logs = read(recording.random_logs_path(versions.OLDEST_SERVED))
+    additions = set().union(*[coverage.list_additions(log.header.kind) for log in logs])
+    used = set().union(*map(coverage.list_uses, logs))
+    assert additions - used == NEVER_LOGGED | OLDER_TABLES
 
 
 @pytest.mark.standard
