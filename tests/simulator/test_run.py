@@ -82,13 +82,13 @@ class RunTests(SynchronousTestCase):
         for seed in UPGRADED:
             assert_clean(seed, 0.1, former=source(LATEST))
 
-    def test_upgrades_with_and_without_a_minimum_version(self) -> None:
-        """A new shop of the previous release has no minimum, unlike an upgraded one."""
-        for minimum in (0, versions.OLDEST_SERVED):
+    def test_upgrades_from_either_minimum_version(self) -> None:
+        """The previous release requires its own format only after finish-upgrade."""
+        for minimum in (versions.OLDEST_SERVED - 1, versions.OLDEST_SERVED):
             assert_reached(
                 f"a host was upgraded at minimum version {minimum}",
                 former=source(LATEST),
-                requires_former=minimum > 0,
+                requires_former=minimum == versions.OLDEST_SERVED,
                 faults=("crash leader",),
                 faults_while_forming=False,
                 target="s1",
