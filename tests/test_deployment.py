@@ -25,6 +25,15 @@ def read_pins(name: str) -> dict[str, str]:
     return pinned
 
 
+def read_requirements() -> list[Requirement]:
+    """Return the libraries that the build, the package and its extras require."""
+    project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
+    required = project["project"]["dependencies"] + project["build-system"]["requires"]
+    for extra in project["project"]["optional-dependencies"].values():
+        required += extra
+    return [each for each in map(Requirement, required) if each.name != "cartnet"]
+
+
 def read_constraints() -> set[str]:
     """Return the pins in ``deploy/constraints.txt``, without their markers."""
     lines = (TOP / "deploy" / "constraints.txt").read_text("utf-8").splitlines()
@@ -46,15 +55,26 @@ class DeploymentTests(SynchronousTestCase):
     def test_pinned(self) -> None:
         """Each dependency is pinned to a valid version, with hashes and no URL."""
         pinned = read_pins("requirements.txt")
-        project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
-        required = (
-            project["project"]["dependencies"] + project["build-system"]["requires"]
-        )
-        for extra in project["project"]["optional-dependencies"].values():
-            required += extra
-        for each in map(Requirement, required):
-            if each.name != "cartnet":
-                self.assertIn(pinned[canonicalize_name(each.name)], each.specifier)
+        for each in read_requirements():
+            self.assertIn(pinned[canonicalize_name(each.name)], each.specifier)
+
+    def test_floors_are_tested(self) -> None:
+        """No dependency may be older than the release that the tests run."""
+        pinned = read_pins("requirements.txt")
+        for each in read_requirements():
+            for floor in (one for one in each.specifier if one.operator == ">="):
+                tested = pinned[canonicalize_name(each.name)]
+                self.assertEqual(Version(floor.version), Version(tested), each.name)
+
+    def test_python_of_the_guide_is_tested(self) -> None:
+        """``.ci/debian`` runs the guide's commands, for a system in another folder."""
+        script = " ".join((TOP / ".ci" / "debian").read_text("utf-8").split())
+        script = re.sub(r'\\ |-q |"|(\$PWD/)?\$root|--relocate-prefix \S+ ', "", script)
+        guide = (TOP / "docs" / "operator" / "README.md").read_text("utf-8")
+        commands = re.findall(r"(?m)^(?:micromamba|ln) .*", guide)
+        self.assertEqual(len(commands), 3)
+        for command in commands:
+            self.assertIn(command, script)
 
     def test_constraints_are_tested(self) -> None:
         """A server gets the tests' versions. If this fails, run ``.ci/pin``."""
