@@ -39,6 +39,7 @@ from typing import NoReturn, override
 
 from twisted.application.service import IService, MultiService
 from twisted.python import usage
+lazy from twisted.internet import reactor
 
 from cartnet import __version__
 from cartnet.base.limits import GC_THRESHOLD_OBJECTS
@@ -53,6 +54,17 @@ from cartnet.config.placement import ProcessPlan, make_plan
 from cartnet.config.sections import ConfigurationError
 from cartnet.replication.cluster.topology import Group
 from cartnet.replication.rpc.resolver import find_local_hosts
+lazy from cartnet.ops.rehearsal import with_rehearsal
+lazy from cartnet.replication.storage.owner import StartError
+lazy from cartnet.server.rehearsal_lookup import join_rehearsal
+lazy from cartnet.server.roles import make_service
+lazy from cartnet.server.shard_lookup import fetch_shards
+lazy from cartnet.server.system_environment import (
+    limit_retained_memory,
+    raise_descriptor_limit,
+    skip_log_context,
+    use_monotonic_clock,
+)
 
 
 class Options(usage.Options):
@@ -186,8 +198,6 @@ class Options(usage.Options):
         if self.parent and self.parent["pidfile"]:
             _check_pidfile(Path(self.parent["pidfile"]), self.plan)
         if is_joining:
-            from cartnet.server.rehearsal_lookup import join_rehearsal
-
             self.plan = join_rehearsal(self.plan)
 
     def _cli_options(self) -> CliOptions:
@@ -246,9 +256,6 @@ def _detect_rehearsal(
     configuration: Configuration, options: CliOptions
 ) -> Configuration:
     """Find out whether the data is a rehearsal, before anyone is contacted."""
-    # Imported here because twistd loads this module even to list its plugins.
-    from cartnet.ops.rehearsal import with_rehearsal
-
     data = options.data or configuration.data
     return with_rehearsal(replace(configuration, data=data), options.db)
 
@@ -261,9 +268,6 @@ def _wait_for_names(hosts: Sequence[str]) -> None:
 
 
 def _fetch_shards(configuration: Configuration, name: str) -> list[Group]:
-    # Imported here because it is slow to import, and most starts do not need it.
-    from cartnet.server.shard_lookup import fetch_shards
-
     return fetch_shards(configuration, name)
 
 
@@ -272,17 +276,6 @@ def makeService(options: Options) -> IService:  # noqa: N802 (Twisted's name)
     # Collect garbage less often: a full cycle search stalls a busy replica and rarely
     # finds anything. Setting this first also speeds up the imports below.
     gc.set_threshold(GC_THRESHOLD_OBJECTS)
-    from twisted.internet import reactor
-
-    from cartnet.replication.storage.owner import StartError
-    from cartnet.server.roles import make_service
-    from cartnet.server.system_environment import (
-        limit_retained_memory,
-        raise_descriptor_limit,
-        skip_log_context,
-        use_monotonic_clock,
-    )
-
     raise_descriptor_limit()
     limit_retained_memory()
     use_monotonic_clock(reactor)

@@ -15,6 +15,7 @@ Read in this order::
     http_failures.py   reads why an HTTP request failed, and when to try again
     private_networks.py  refuses connections to private addresses
     process_clock.py   a clock that stands still while its process is stalled
+    lazy_imports.py    loads a large, seldom used part in a thread
     child_process.py   starts child processes with limited memory
     worker_process.py  runs functions in such a child, one call at a time
     disk_room.py       refuses a copy that would fill a disk
@@ -27,6 +28,7 @@ Read in this order::
     counters.py        a helper for counting open connections and the like
     currencies.py      the decimals of each currency, and amount formatting
     timezones.py       checks the names of time zones
+    translatable.py    marks messages for translation
     translations.py    reads and checks the .po files
     i18n.py            texts, money, numbers and dates in the shop's language
     contact.py         the fields of an order's contact

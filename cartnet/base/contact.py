@@ -11,7 +11,7 @@ from typing import Annotated, Final, get_type_hints
 import msgspec
 
 from cartnet.base import versions
-from cartnet.base.translations import N_
+from cartnet.base.translatable import N_
 
 
 @dataclass(frozen=True)

@@ -13,8 +13,9 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Final, NamedTuple
 
-lazy from babel import Locale
-lazy from babel.messages.catalog import Catalog
+from babel import Locale
+from babel.messages.catalog import Catalog
+from babel.messages.pofile import PoFileError, read_po
 
 from cartnet.base.resources import resource
 
@@ -55,11 +56,6 @@ class Catalogue(NamedTuple):
     messages: dict[str, Translation]
     problems: tuple[str, ...] = ()
     server_only: frozenset[str] = frozenset()
-
-
-def N_(message: str) -> str:  # noqa: N802
-    """Mark a message for extraction. It is translated later, where it is shown."""
-    return message
 
 
 def install_translations(folder: Path | None) -> list[str]:
@@ -115,9 +111,6 @@ def catalogue_for(tag: str) -> Catalogue:
 @lru_cache(32)
 def read_catalogue(path: Path) -> Catalogue:
     """Read the usable translations of a file. A broken file has none."""
-    # Most processes translate nothing, and should not pay for Babel's imports.
-    from babel import Locale
-
     try:
         po = read_po_file(path, Locale.parse(_tag_of(path), sep="-"))
         plural = _compile_rule(po.plural_expr)
@@ -151,8 +144,6 @@ def read_catalogue(path: Path) -> Catalogue:
 
 def read_po_file(path: Path, locale: Locale) -> Catalog:
     """Parse a file, and explain the mistakes that Babel's errors leave unclear."""
-    from babel.messages.pofile import PoFileError, read_po
-
     try:
         # The header's charset is ignored, because editors do not update it.
         text = path.read_bytes().decode("utf-8-sig")

@@ -26,6 +26,7 @@ from cartnet.replication.storage import owner
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import make_folder
 from cartnet.replication.storage.journal import Damaged
+lazy from cartnet.postgres.rehearsal import fetch_rehearsal_id
 
 MARKER: Final = "rehearsal"
 ID_BYTES: Final = 8
@@ -65,10 +66,9 @@ def with_rehearsal(
 def ask_database(url: str) -> tuple[str | None, bool]:
     """Return the id of the rehearsal in PostgreSQL, and whether reading it failed."""
     try:
-        from cartnet.postgres.rehearsal import fetch_rehearsal_id
+        return fetch_rehearsal_id(url)
     except ImportError:  # The driver is optional.
         return None, True
-    return fetch_rehearsal_id(url)
 
 
 def is_unreadable(data: Path) -> bool:

@@ -1,4 +1,4 @@
-"""Assembles the alerts. This module is slow to import, so only its users do."""
+"""Assembles the alerts."""
 
 from dataclasses import replace
 from typing import Any
@@ -9,7 +9,6 @@ from cartnet.base.environment import Environment
 from cartnet.config.configuration import Configuration
 from cartnet.config.placement import ProcessPlan
 from cartnet.shop.jobs.context import JobContext
-from cartnet.shop.notifications.ping import Ping, UrlProbe
 from cartnet.shop.notifications.sending.mail import Mailer
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.supervisor.alerts.disk_watchdog import DiskWatchdog
@@ -17,6 +16,7 @@ from cartnet.supervisor.alerts.job import AlertJob
 from cartnet.supervisor.alerts.mail import AlertMailer
 from cartnet.supervisor.alerts.shop_url import ShopUrlCheck
 from cartnet.supervisor.health import ProcessHealth
+lazy from cartnet.shop.notifications.ping import Ping, UrlProbe
 
 
 def make_alert_job(context: JobContext, health: ProcessHealth) -> AlertJob:

@@ -15,11 +15,14 @@ from cartnet.base.environment import Environment, OutsideAccess
 from cartnet.config.configuration import Configuration
 from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.store import Store
+from cartnet.server.alerts import make_alert_job
 from cartnet.shop.accounts.handlers import MailLink
 from cartnet.shop.api.leader_tasks import LeaderTask, TaskGroup
 from cartnet.shop.assembly.features import FEATURES
 from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
+from cartnet.shop.notifications.mails.reset_mail import ResetMailer
+from cartnet.shop.notifications.sending.mail import Mailer
 from cartnet.shop.orders.results import Order
 from cartnet.shop.pictures.store import PictureStore
 from cartnet.shop.settings.cache import SettingsCache
@@ -27,6 +30,7 @@ from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.shards.follower import ShardMap
 from cartnet.supervisor.due_backups import DueBackupsJob
 from cartnet.supervisor.health import ProcessHealth
+from cartnet.web.woocommerce.webhooks import encode_order
 
 
 class _OutsideJobs:
@@ -54,8 +58,6 @@ class _AlertsOnDemand:
         context.on_webhook.append(self._start)
 
     def _start(self) -> None:
-        from cartnet.server.alerts import make_alert_job
-
         if self._job is None:
             self._job = make_alert_job(self._context, self._health)
             self._job.on_elected()
@@ -80,19 +82,12 @@ def make_reset_mailer(
     """Return a callable that mails password reset links, or None if not configured."""
     if configuration.mail is None or not configuration.can_mail_links:
         return None
-    # Imported here because they are slow to import.
-    from cartnet.shop.notifications.mails.reset_mail import ResetMailer
-    from cartnet.shop.notifications.sending.mail import Mailer
-
     logos = LogoCache(pictures, environment, logger)
     mailer = Mailer(configuration.mail, reactor, environment, logos)
     return ResetMailer(settings, mailer, environment, logger)
 
 
 async def _encode_for_app(context: JobContext, order: Order) -> bytes:
-    # Imported here because most shops never need it.
-    from cartnet.web.woocommerce.webhooks import encode_order
-
     return await encode_order(context, order)
 
 
@@ -140,8 +135,6 @@ def make_leader_jobs(context: JobContext, health: ProcessHealth | None) -> Leade
         if backups := health.leader_tasks(context):
             outside += [*backups, DueBackupsJob(context, health)]
         if configuration.subscriber_names or configuration.alerts.ping:
-            from cartnet.server.alerts import make_alert_job
-
             outside.append(make_alert_job(context, health))
         else:
             outside.append(_AlertsOnDemand(context, health))

@@ -17,6 +17,8 @@ from cartnet.replication.cluster.topology import Group, Topology
 from cartnet.replication.rpc.handshake import Purpose
 from cartnet.replication.storage.owner import StartError
 from cartnet.shop.assembly.definitions import CALL_TABLE
+lazy from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
+lazy from cartnet.shop.payments.stripe.library import StripeLibrary
 
 STRIPE_TEST_MODE: Final = (
     "Stripe is in test mode, so card payments bring in no money. Set [stripe]"
@@ -107,8 +109,6 @@ def with_tls(
     """
     if configuration.tls is None:
         return environment
-    from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
-
     try:
         credentials = Credentials(configuration.tls, name)
     except (OSError, TypeError, ValueError) as error:
@@ -158,17 +158,16 @@ def open_stripe(
             "variable STRIPE_SECRET_KEY"
         )
     try:
-        from cartnet.shop.payments.stripe.library import StripeLibrary
+        return StripeLibrary(
+            stripe.secret_key,
+            stripe.webhook_secret,
+            stripe.api_base,
+            reactor,
+            logger,
+            outside,
+        )
     except ImportError as error:
         raise StartError(
             f"[stripe] needs Stripe's library ({error}): run pip install '.[stripe]' "
             "in cartnet's source directory"
         ) from None
-    return StripeLibrary(
-        stripe.secret_key,
-        stripe.webhook_secret,
-        stripe.api_base,
-        reactor,
-        logger,
-        outside,
-    )

@@ -12,6 +12,9 @@ from cartnet.base.environment import Environment
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.membership_view import MembershipView
+lazy from cartnet.replication.storage.owner import StartError
+lazy from cartnet.server.clients import with_tls
+lazy from cartnet.server.system_environment import system_environment
 
 STOP_SIGNALS: Final = (SIGINT, SIGTERM, SIGHUP)
 """The signals that stop a command. Twisted itself handles only SIGINT and SIGTERM."""
@@ -67,11 +70,6 @@ def client_environment(
 
     :raises ToolError: if that certificate cannot be loaded.
     """
-    # Imported here because most commands do not need it.
-    from cartnet.replication.storage.owner import StartError
-    from cartnet.server.clients import with_tls
-    from cartnet.server.system_environment import system_environment
-
     try:
         return with_tls(
             configuration, system_environment(reactor), "console", membership

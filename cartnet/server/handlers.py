@@ -12,6 +12,7 @@ from cartnet.replication.client.interfaces import Client
 from cartnet.replication.objects.store import Store
 from cartnet.replication.replica.interfaces import RequestHandler
 from cartnet.shop.accounts.handlers import MailLink
+from cartnet.shop.accounts.password_file import PasswordFile
 from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.api.leader_tasks import LeaderTask
 from cartnet.shop.catalogue.cache import CatalogueCache
@@ -21,6 +22,13 @@ from cartnet.shop.pictures.replica import PictureReplica
 from cartnet.shop.search.schema import Index
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.shards.follower import ShardMap
+lazy from cartnet.shop.assembly.directory_handlers import (
+    DirectoryHandlers,
+    local_locator,
+)
+lazy from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
+lazy from cartnet.shop.assembly.router import Router
+lazy from cartnet.shop.assembly.shard_handlers import ShardHandlers
 
 
 def make_handlers(
@@ -60,12 +68,6 @@ def make_handlers(
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     match store.group.kind:
         case "balancer":
-            from cartnet.shop.assembly.directory_handlers import (
-                DirectoryHandlers,
-                local_locator,
-            )
-            from cartnet.shop.assembly.router import Router
-
             router = Router(
                 topology,
                 clients,
@@ -92,8 +94,6 @@ def make_handlers(
                 clients,
             )
         case "shard":
-            from cartnet.shop.assembly.shard_handlers import ShardHandlers
-
             return ShardHandlers(
                 store,
                 environment,
@@ -107,9 +107,6 @@ def make_handlers(
                 shard_map,
             )
         case "inventory":
-            from cartnet.shop.accounts.password_file import PasswordFile
-            from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
-
             return InventoryHandlers(
                 store,
                 environment,
@@ -144,7 +141,4 @@ def _make_mail_checker(
 ) -> MailChecker | None:
     if configuration.mail is None:
         return None
-    # Imported here because it is slow to import.
-    from cartnet.shop.notifications.sending.mail_check import MailChecker
-
     return MailChecker(configuration.mail, settings, reactor, environment)

@@ -41,6 +41,7 @@ from cartnet.server.refusal import Refusal, read_refusal, remove_refusal, save_r
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.lifeline import SUPERVISED
 from cartnet.supervisor.periodic_check import PeriodicCheck
+lazy from cartnet.ops.backups.offsite import second_server
 
 _COMMITTED: Final = "CARTNET_COMMITTED_INDEXES"
 """The environment variable that passes the bucket's indexes to supervised children."""
@@ -158,9 +159,6 @@ class OldCopyGuard(PeriodicCheck):
 
     def _has_second_server(self, logs: dict[str, dict[str, _Log]]) -> bool:
         """Return whether a clone has written the chain that the files are behind."""
-        # Imported here because it is slow to import.
-        from cartnet.ops.backups.offsite import second_server
-
         settings, refusal = self._plan.configuration.offsite, self._refusal
         assert settings is not None and refusal is not None  # noqa: PT018
         ends = {

@@ -29,6 +29,8 @@ from cartnet.base.timeouts import observe
 from cartnet.config.configuration import reload_configuration
 from cartnet.config.placement import ProcessPlan
 from cartnet.config.sections import ConfigurationError
+from cartnet.ops.admin.port_owner import find_listening_cluster
+from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
 from cartnet.ops.backups.upgrade_copy import copy_before_upgrade
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
@@ -46,7 +48,6 @@ from cartnet.supervisor.group_waits import GroupWaits
 from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.lifeline import SUPERVISED, report_started
 from cartnet.supervisor.shard_launcher import ShardLauncher
-lazy from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
 lazy from cartnet.server.old_copy_guard import OldCopyGuard
 lazy from cartnet.web.console import Console
 
@@ -377,8 +378,6 @@ class Process(Service):
         try:
             self._admin_port = listen(self._reactor, text, self._admin, "admin")
         except StartError:
-            from cartnet.ops.admin.port_owner import find_listening_cluster
-
             # Another process of this cluster may already be serving the port.
             cluster = self._plan.configuration.topology.cluster
             optional = not (self._plan.runs_whole_cluster or self._plan.admin_given)
@@ -393,8 +392,6 @@ class Process(Service):
         return f"telnet {endpoint.host} {endpoint.port}, or: cartnet ctl list"
 
     def _admin_factory(self) -> AdminFactory:
-        from cartnet.ops.admin.protocol import AdminFactory
-
         return AdminFactory(
             self._clock,
             self._cluster,

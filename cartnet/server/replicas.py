@@ -50,7 +50,9 @@ from cartnet.shop.shards.follower import ShardMap
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcessSupervisor
 from cartnet.supervisor.interfaces import HostedReplica
+lazy from cartnet.postgres.gateway.gateway import Gateway
 lazy from cartnet.replication.replica.replica import Replica
+lazy from cartnet.replication.storage.storage import Storage
 lazy from cartnet.server.postgres_groups import DatabaseGroups
 
 
@@ -114,8 +116,6 @@ class ReplicaFactory:
         """
         if self._groups is None:
             return self.make(name)
-        from cartnet.postgres.gateway.gateway import Gateway
-
         configuration = self._plan.configuration
         environment = with_tls(configuration, self._environment, name)
         return Gateway(
@@ -143,9 +143,6 @@ class ReplicaFactory:
 
         :raises StartError: if its log file cannot be opened.
         """
-        from cartnet.replication.replica.replica import Replica
-        from cartnet.replication.storage.storage import Storage
-
         configuration = self._plan.configuration
         timing = configuration.timing
         group = self._plan.group_of(name)

@@ -34,6 +34,7 @@ from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Group
 from cartnet.replication.storage.owner import StartError
+from cartnet.server.alerts import make_disk_watchdog, make_watchdog_mailer
 from cartnet.server.clients import group_clients, with_stripe, with_tls
 from cartnet.server.marker_files import REFUSAL
 from cartnet.server.pictures import connect_to_replicas, make_picture_library
@@ -64,8 +65,11 @@ from cartnet.supervisor.shard_launcher import ShardLauncher
 from cartnet.supervisor.shop_section_check import ShopSectionCheck
 from cartnet.supervisor.stalls import StallLog
 from cartnet.supervisor.upgrade_admin import UpgradeAdmin
+lazy from cartnet.ops.backups.offsite.child import UploaderProcess
+lazy from cartnet.ops.backups.schedule import BackupSchedule
 lazy from cartnet.server.old_copy_guard import OldCopyGuard
 lazy from cartnet.server.postgres_groups import DatabaseGroups
+lazy from cartnet.supervisor.alerts.checkout_watchdog import CheckoutWatchdog
 lazy from cartnet.web.console import Console
 
 SWITCH_INTERVAL_SECONDS: Final = 0.0005
@@ -201,11 +205,8 @@ def make_service(
         health.shard_map,
         upgrade,
     )
-    if configuration.mail is not None:
-        from cartnet.server.alerts import make_disk_watchdog
-
-        if watchdog := make_disk_watchdog(plan, reactor, health, logger):
-            _run_while_open(watchdog.start, watchdog.stop, groups, reactor)
+    if watchdog := make_disk_watchdog(plan, reactor, health, logger):
+        _run_while_open(watchdog.start, watchdog.stop, groups, reactor)
     if checkouts := _make_checkout_watchdog(plan, reactor, health, logger):
         _run_while_open(checkouts.start, checkouts.stop, groups, reactor)
     launcher = None
@@ -331,12 +332,8 @@ def _make_process_health(
     }
     may_lead = configuration.engine is not None or hosts_inventory
     if configuration.offsite and may_lead:
-        from cartnet.ops.backups.offsite.child import UploaderProcess
-
         uploads = UploaderProcess(configuration, reactor, environment, logger)
     if configuration.backups and may_lead:
-        from cartnet.ops.backups.schedule import BackupSchedule
-
         schedule = BackupSchedule(configuration, reactor, environment, logger)
         folders.append(configuration.backups.folder)
     if may_lead:
@@ -362,8 +359,6 @@ def _make_old_copy_guard(
     is_needed = configuration.offsite or os.path.exists(configuration.data / REFUSAL)
     if not is_needed or configuration.engine or configuration.rehearsal:
         return None
-    from cartnet.server.old_copy_guard import OldCopyGuard
-
     return OldCopyGuard(plan, health, logger)
 
 
@@ -387,12 +382,8 @@ def _make_checkout_watchdog(
     balancers = {*plan.replicas} & {*configuration.topology.balancers.names}
     if plan.console is None and (plan.processes or not balancers):
         return None
-    from cartnet.supervisor.alerts.checkout_watchdog import CheckoutWatchdog
-
     mailer = None
     if configuration.mail is not None:
-        from cartnet.server.alerts import make_watchdog_mailer
-
         mailer = make_watchdog_mailer(configuration, reactor, health.environment)
     return CheckoutWatchdog(health, mailer.send if mailer else None, logger)
 
@@ -425,19 +416,22 @@ def _make_database_groups(
 
     :raises StartError: if the PostgreSQL driver is not installed.
     """
-    # Imported here because psycopg is an optional dependency.
+    name = plan.replicas[0] if plan.replicas else "console"
     try:
-        from cartnet.server.postgres_groups import DatabaseGroups
+        groups = DatabaseGroups(
+            name,
+            plan.configuration,
+            reactor,
+            environment,
+            health,
+            logger,
+            on_fatal_error,
+        )
     except ImportError as error:
         raise StartError(
             f"[cluster] engine needs the PostgreSQL driver ({error}): run pip "
             "install '.[postgresql]' in cartnet's source directory"
         ) from None
-
-    name = plan.replicas[0] if plan.replicas else "console"
-    groups = DatabaseGroups(
-        name, plan.configuration, reactor, environment, health, logger, on_fatal_error
-    )
     health.database = groups.heartbeat
     reactor.callWhenRunning(groups.open)
     reactor.addSystemEventTrigger("after", "shutdown", groups.stop)
@@ -498,9 +492,6 @@ def _make_console(
     """Create the console (web server), or return None if this process has none."""
     if plan.console is None:
         return None
-    # Imported here because it is slow to import, and Klein installs the reactor.
-    from cartnet.web.console import Console
-
     return Console(
         plan.console,
         plan.configuration,

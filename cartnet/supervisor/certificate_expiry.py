@@ -16,6 +16,7 @@ from cartnet.config.configuration import Configuration
 from cartnet.config.placement import ProcessPlan
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint, tls_files
 from cartnet.replication.rpc.tls.pem import for_replica, read_certificates
+lazy from cartnet.replication.rpc.tls.cluster import Credentials
 
 CERTIFICATE_DAYS_MIN: Final = 30
 """A daily warning is logged when a certificate expires in fewer days than this."""
@@ -146,9 +147,6 @@ def _warn_of_unusable_files(plan: ProcessPlan, logger: Logger) -> None:
     """
     if (tls := plan.configuration.tls) is None:
         return
-    # Imported here because it is slow to import, and most clusters have no TLS.
-    from cartnet.replication.rpc.tls.cluster import Credentials
-
     for name in _names(plan):
         try:
             Credentials(tls, name)

@@ -7,6 +7,8 @@ import os
 import sys
 from collections.abc import Sequence
 
+from twisted.scripts.twistd import run
+
 from cartnet.supervisor import lifeline
 
 
@@ -25,8 +27,6 @@ def main() -> None:
     # its children.
     os.setpgid(0, 0)
     lifeline.exit_with_parent()
-
-    from twisted.scripts.twistd import run
 
     run()
 

@@ -14,6 +14,7 @@ from typing import IO, Any, Final, override
 from zoneinfo import ZoneInfo
 
 import msgspec
+lazy from twisted.internet.threads import deferToThread
 
 from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
@@ -244,9 +245,6 @@ def import_catalogue(parsed: Namespace, configuration: Configuration) -> list[st
 
     in_thread: Callable[..., Awaitable[Any]] = call_directly
     if parsed.url is not None:
-        # Imported here because Twisted would slow down the start without --url.
-        from twisted.internet.threads import deferToThread
-
         in_thread = deferToThread  # The reactor must stay free to notice Ctrl-C.
     with closing(CatalogueFile(parsed.file, options, in_thread)) as file:
         if parsed.url is None and (locale := _probe_locale(configuration)):

@@ -23,7 +23,7 @@ from cartnet.ops.operator_login import OperatorPassword, operator_password
 from cartnet.shop.accounts.calls import GET_RIGHTS, LOGIN
 from cartnet.shop.api.call import BoundCall
 from cartnet.tools.line_client import LineTransport
-lazy from cartnet.tools.http_client import HttpTransport
+lazy from cartnet.tools.http_client import HttpTransport, run_interruptible
 
 STALL_SECONDS_MAX: Final = 30.0
 """The time limit for retries without progress, not counting rate limits."""
@@ -289,9 +289,6 @@ def run_as_operator[R](
     timeout = configuration.timing.request_timeout + 2
     password = operator_password(password_file, configuration, url)
     if url is not None:
-        # Imported here because Twisted would slow down the start without --url.
-        from cartnet.tools.http_client import run_interruptible
-
         return run_interruptible(url, password, timeout, job)
     if password.token is not None:
         raise ToolError("An API token works only over HTTP. Add --url.")

@@ -30,6 +30,7 @@ import cartnet
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.network import NetworkLink
+lazy from tests import released
 
 PACKAGE: Final = Path(cartnet.__file__).parent
 INSTANT: Final = 1e-6
@@ -204,8 +205,6 @@ def main() -> None:
     )
     options = parser.parse_args()
     if options.released:
-        from tests import released
-
         options.source = released.source(released.LATEST)
     if options.source:
         if not (options.source / "cartnet" / "tap.py").is_file():

@@ -24,6 +24,7 @@ from statistics import median
 from typing import Any, Final
 
 from msgspec import json
+lazy import psycopg
 
 from cartnet.replication.cluster.address import split
 from cartnet.replication.rpc.handshake import Handshake, Identity
@@ -131,8 +132,6 @@ def database_seconds(cluster: ProcessCluster) -> dict[int, float]:
     """Return the CPU time that each process of the cluster's database has used."""
     if not cluster.engine:
         return {}
-    import psycopg
-
     others = "SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid()"
     with psycopg.connect(cluster.engine) as connection:
         rows = connection.execute(others).fetchall()

@@ -12,6 +12,8 @@ import time
 from collections.abc import Callable
 from typing import Final
 
+lazy from twisted.internet import reactor
+
 SLOWDOWN: Final = 1000
 LEAP_SECONDS: Final = 31
 
@@ -34,8 +36,6 @@ def install() -> None:
     time.clock_gettime = lambda _: time.monotonic()
 
     def slow_down(*_: object) -> None:
-        from twisted.internet import reactor
-
         for clock in clocks:
             clock.slow_since = clock.real()
         timeout = reactor.timeout
@@ -44,8 +44,6 @@ def install() -> None:
         sys.modules["cartnet.replication.replica.scrubber"].SCRUB_INTERVAL_SECONDS = 1e9
 
     def leap(*_: object) -> None:
-        from twisted.internet import reactor
-
         for clock in clocks:
             clock.ahead += LEAP_SECONDS
         reactor.wakeUp()

@@ -12,6 +12,7 @@ from itertools import islice
 from typing import IO, Final, NamedTuple
 
 import msgspec
+lazy import chardet
 
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import printable, quoted
@@ -221,8 +222,6 @@ def _is_utf8(file: IO[bytes]) -> bool:
 
 def _guess_encodings(excerpt: bytes) -> list[str]:
     """Return the codecs that fit, the likeliest first. Binary data has none."""
-    import chardet  # Its first use takes 150 ms and 37 MB.
-
     guesses = chardet.detect_all(
         excerpt,
         ignore_threshold=True,

@@ -11,6 +11,10 @@ from contextlib import suppress
 from decimal import Decimal
 from typing import Any, Final
 
+lazy import xlrd
+lazy from xlrd import biffh, xldate
+lazy from xlrd.biffh import encoding_from_codepage
+
 from cartnet.importer.rows.encodings import (
     choose_encoding,
     display_name,
@@ -56,8 +60,6 @@ class OldWorkbook:
             yield number, [*cells, *[""] * (sheet.ncols - len(row))]
 
     def _value(self, cell: Any, with_errors: bool) -> object:
-        from xlrd import biffh, xldate
-
         # Do not test ctype here: xlrd marks a number as text if its format is missing.
         if isinstance(cell.value, str):
             return self._decode(cell.value)
@@ -87,8 +89,6 @@ class OldWorkbook:
 
 
 def _open(data: bytes) -> Any:
-    import xlrd
-
     try:
         return xlrd.open_workbook(
             file_contents=data,
@@ -107,8 +107,6 @@ def _open(data: bytes) -> Any:
 
 def _declared_encoding(book: Any) -> str | None:
     """Return the codec for the file's code page, if it names a usable one."""
-    from xlrd.biffh import encoding_from_codepage
-
     name = encoding_from_codepage.get(book.codepage, f"cp{book.codepage}")
     try:
         codec = codecs.lookup(name).name

@@ -5,6 +5,8 @@ from contextlib import suppress
 from functools import cached_property
 from typing import Any
 
+lazy import xlrd
+
 from cartnet.importer.rows.sheet_layout import SheetLayout
 
 
@@ -43,8 +45,6 @@ class XlsLayout:
         return sheets, comments
 
     def _open(self) -> Any:
-        import xlrd
-
         return xlrd.open_workbook(
             file_contents=self._data,
             logfile=io.StringIO(),

@@ -57,6 +57,7 @@ from cartnet.replication.rpc.tls.peer_identity import (
     is_replica_name,
     peer_dns_names,
 )
+lazy from cartnet.replication.rpc.tls.negotiation import describe_failure
 
 SEND_BUFFER_TRUSTED_BYTES_MAX: Final = 64 * 1024 * 1024
 """The most unsent bytes on a connection from another cartnet process. This is larger
@@ -367,12 +368,8 @@ class InboundConnection(protocol.Protocol):
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
-        if self._is_secure and reason is not None:
-            # Imported here because it is slow to import, and few clusters have TLS.
-            from cartnet.replication.rpc.tls.negotiation import describe_failure
-
-            if (description := describe_failure(reason.value)) is not None:
-                self._listener.log_rejection(self.address, f"TLS: {description}")
+        if self._is_secure and reason and (fault := describe_failure(reason.value)):
+            self._listener.log_rejection(self.address, f"TLS: {fault}")
         self._through_gate(self._on_lost)
 
     def _on_lost(self) -> None:

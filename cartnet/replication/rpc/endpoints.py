@@ -10,6 +10,7 @@ from twisted.python.failure import Failure
 from cartnet.base.limits import BACKLOG_CONNECTIONS_MAX
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint, with_backlog
 from cartnet.replication.storage.owner import StartError
+lazy from cartnet.replication.rpc.tls.server_port import ReloadingTlsFactory
 
 _PLAIN_HINT: Final = "a Twisted endpoint, such as tcp:8080:interface=127.0.0.1"
 _TLS_HINT: Final = (
@@ -29,8 +30,6 @@ def listen(
     """
     outcome: list[IListeningPort | Failure] = []
     if text.startswith("ssl:"):
-        from cartnet.replication.rpc.tls.server_port import ReloadingTlsFactory
-
         reactor = ReloadingTlsFactory(reactor, text, factory, name)
     # Endpoints are plugins, so a wrong option or a bad file may raise anything.
     try:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from cartnet.base.environment import Environment
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX
 from cartnet.replication.objects.commands import Command
+from cartnet.shop.pages.markdown import plain_text
 
 
 async def with_plain_descriptions[C: "Command"](
@@ -36,9 +37,6 @@ def _lacks_plain_text(change: Any) -> bool:
 
 
 def _complete(changes: tuple[Any, ...]) -> tuple[Any, ...]:
-    # Most inventory replicas never need the parser.
-    from cartnet.shop.pages.markdown import plain_text
-
     @cache  # The variants of a product share their description.
     def convert(markdown: str) -> str:
         return plain_text(markdown)[:DESCRIPTION_CHARACTERS_MAX]

@@ -21,6 +21,7 @@ from cartnet.shop.notifications import document_rules
 from cartnet.shop.notifications.calls import READ_RECIPIENT
 from cartnet.shop.notifications.commands import DeferDocumentMail, RemoveDocumentMail
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.document_mail import document_mail
 from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.notifications.tables import DocumentMailRow
@@ -145,9 +146,6 @@ class DocumentMailJob(QueueJob):
         return None
 
     async def _send(self, mail: DocumentMailRow, renderer: PdfRenderer) -> None:
-        # Imported here because it is slow to import.
-        from cartnet.shop.notifications.mails.document_mail import document_mail
-
         document = await self._numbered(mail)
         # Ask for the order's current e-mail address. The one in the document may have
         # been corrected or erased since.

@@ -18,6 +18,8 @@ from cartnet.shop.notifications.mails.mail_layout import MailMessage
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
 from cartnet.shop.notifications.notice_job import NoticeJob
 from cartnet.shop.notifications.owner import find_owner
+from cartnet.shop.notifications.sending.mail import Mailer
+lazy from cartnet.shop.notifications.subscribers import NotificationJob
 
 type SendMail = Callable[[MailMessage, str], Awaitable[None]]
 
@@ -26,8 +28,6 @@ def make_notification_job(context: JobContext) -> LeaderTask | None:
     """Return the job that delivers order events, or None if nobody subscribes."""
     if not context.configuration.webhooks and context.configuration.mail is None:
         return None
-    from cartnet.shop.notifications.subscribers import NotificationJob
-
     return NotificationJob(context, _logos(context))
 
 
@@ -56,8 +56,6 @@ def make_mail_sender(context: JobContext) -> SendMail | None:
     """
     if (mail := context.configuration.mail) is None:
         return None
-    from cartnet.shop.notifications.sending.mail import Mailer
-
     mailer = Mailer(mail, context.reactor, context.environment, _logos(context))
 
     async def send(message: MailMessage, message_id: str) -> None:

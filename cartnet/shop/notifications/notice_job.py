@@ -29,6 +29,7 @@ from cartnet.shop.notifications.calls import (
     REMOVE_SHARD_NOTICES,
 )
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
+from cartnet.shop.notifications.mails.notice_mail import notice_mail
 from cartnet.shop.notifications.owner import Owner
 from cartnet.shop.notifications.sending.mail_retries import after_failure
 from cartnet.shop.orders.calls import GET_ORDER
@@ -162,9 +163,6 @@ class NoticeJob(QueueJob):
     async def _try_to_send(
         self, owner: Owner, notices: list[OwnerNoticeRow], is_brief: bool
     ) -> MailRejected | Undelivered | None:
-        # Imported here because it is slow to import.
-        from cartnet.shop.notifications.mails.notice_mail import notice_mail
-
         digest = sha256(repr(notices).encode()).hexdigest()[:24]
         deadline = self._clock.seconds() + self._request_timeout
         try:

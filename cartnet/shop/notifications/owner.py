@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.mails.mail_layout import MailMessage
+from cartnet.shop.notifications.sending.mail import Mailer
 
 
 class Owner(NamedTuple):
@@ -23,8 +24,5 @@ def find_owner(context: JobContext) -> Owner | None:
     mail = context.configuration.mail
     if mail is None or not (to := mail.owner or context.configuration.alerts.mail):
         return None
-    # Imported here because it is slow to import.
-    from cartnet.shop.notifications.sending.mail import Mailer
-
     mailer = Mailer(replace(mail, owner=to), context.reactor, context.environment)
     return Owner(to, mailer.send)

@@ -9,6 +9,7 @@ from cartnet.base.timeouts import limit_threads, observe
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.machines.content_versions import compute_version
 from cartnet.shop.pages import calls
+from cartnet.shop.pages.markdown import render
 from cartnet.shop.pages.results import ContentPage, PagePreview
 from cartnet.shop.pages.rules import OWN_PAGES_MAX
 from cartnet.shop.routing.routes import Routes
@@ -16,8 +17,6 @@ from cartnet.shop.routing.routes import Routes
 
 def render_markdown(text: str) -> str:
     """Convert Markdown to HTML. The first call imports the parser, which is large."""
-    from cartnet.shop.pages.markdown import render
-
     return render(text)
 
 

@@ -4,7 +4,7 @@ from decimal import Decimal
 from functools import lru_cache
 from typing import Final
 
-lazy import segno
+import segno
 
 from cartnet.base.i18n import pgettext, use_language
 from cartnet.shop.addresses.model import EU_COUNTRIES

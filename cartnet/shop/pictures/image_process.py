@@ -10,6 +10,7 @@ from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
 from cartnet.base.worker_process import WorkerProcess
 from cartnet.shop.pictures.names import Size
 lazy from cartnet.base.environment import Environment
+lazy from cartnet.shop.pictures import images
 
 PICTURE_PIXELS_MAX: Final = 64_000_000
 """The most pixels that an uploaded picture may have."""
@@ -75,7 +76,6 @@ class ImageProcess(WorkerProcess):
 
 def serve() -> None:
     """Convert pictures until the parent closes standard input. The child runs this."""
-    from cartnet.shop.pictures import images
 
     def convert(function: str, *args: object) -> object:
         try:

@@ -4,6 +4,8 @@ import unicodedata
 from collections.abc import Callable
 from typing import Final
 
+from Stemmer import Stemmer
+
 from cartnet.base.folded_text import fold
 
 _FORM_LETTERS_MIN: Final = 3
@@ -136,8 +138,6 @@ def _fold_others(forms: list[str], folded: str) -> list[str]:
 
 def _load_stemmer(code: str) -> Callable[[str], str]:
     """Return a language's Snowball stemmer, or else a function that changes nothing."""
-    from Stemmer import Stemmer  # Most processes never need it.
-
     try:
         stem: Callable[[str], str] = Stemmer(code).stemWord
     except KeyError:

@@ -4,16 +4,18 @@ from contextlib import suppress
 from typing import override
 
 from cartnet.base.errors import ApiError
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.base.timeouts import pause
 from cartnet.shop.jobs.base import POLL_SECONDS, QueueJob
 from cartnet.shop.jobs.context import JobContext
-from cartnet.shop.notifications.delivery import SubscriberDelivery
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.sessions.users import OPERATOR
 from cartnet.shop.webhooks.commands import RemoveWebhook
 from cartnet.shop.webhooks.machine import find_all
 from cartnet.shop.webhooks.tables import WebhookRow
+lazy from cartnet.shop.notifications.delivery import SubscriberDelivery
+lazy from cartnet.shop.webhooks.subscriber import StoredSubscriber
 
 
 class WebhooksJob(QueueJob):
@@ -44,7 +46,10 @@ class WebhooksJob(QueueJob):
     async def _poll(self) -> None:
         # A stale read costs no messages.
         rows = await self.in_time(self._store.read(find_all, stale=True))
-        self._deliver_to([row for row in rows.values() if row and not row.paused])
+        active = [row for row in rows.values() if row and not row.paused]
+        if active and not self._deliveries:
+            await load_lazy_imports(__name__, self._context.environment)
+        self._deliver_to(active)
         for webhook in [each for each, row in rows.items() if row is None]:
             await self.record(RemoveWebhook(None, None, OPERATOR, webhook))
             self._logger.info("webhook #{id} was removed with its owner", id=webhook)
@@ -53,10 +58,6 @@ class WebhooksJob(QueueJob):
         for row in [each for each in self._deliveries if each not in rows]:
             self._deliveries.pop(row).stop()
         for row in [each for each in rows if each not in self._deliveries]:
-            # Imported here because the HTTP and SMTP clients are slow to import.
-            from cartnet.shop.notifications.delivery import SubscriberDelivery
-            from cartnet.shop.webhooks.subscriber import StoredSubscriber
-
             target = StoredSubscriber(self._context, row, self._feed)
             self._deliveries[row] = SubscriberDelivery(
                 self._context, target, self._feed

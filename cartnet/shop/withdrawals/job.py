@@ -15,6 +15,7 @@ from cartnet.shop.notifications.jobs import SendMail, make_mail_sender
 from cartnet.shop.orders.references import parse_order_number
 from cartnet.shop.withdrawals import calls
 from cartnet.shop.withdrawals.invoices import find_mentioned
+from cartnet.shop.withdrawals.mails import acknowledgement, owner_mail
 from cartnet.shop.withdrawals.queries import contract_numbers
 from cartnet.shop.withdrawals.results import Match, Outcome, Task
 
@@ -132,9 +133,6 @@ class WithdrawalsJob(ShardJob):
 
     async def _mail(self, task: Task, owner: str | None) -> Outcome:
         """Try to mail a withdrawal to ``owner``, or to the customer if that is None."""
-        # Imported here because it is slow to import.
-        from cartnet.shop.withdrawals.mails import acknowledgement, owner_mail
-
         withdrawal = task.withdrawal
         if owner is None:
             message = acknowledgement(self._settings, withdrawal)

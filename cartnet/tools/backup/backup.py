@@ -61,6 +61,7 @@ from cartnet.tools.backup.restore import load_group
 from cartnet.tools.backup.working_copy import ShopCopy, TableStore, tables_of
 from cartnet.tools.backup.workspace import workspace
 lazy from cartnet.postgres.bulk import BulkDatabase
+lazy from cartnet.tools.backup.database import open_shop
 
 BATCH_ROWS: Final = 5_000
 
@@ -259,9 +260,6 @@ async def _fetch_pictures(
 
 def _copy_database(url: str, configuration: Configuration, writer: BackupWriter) -> int:
     """Back up all groups from PostgreSQL in one transaction, for a consistent copy."""
-    # Imported late: the driver is installed only where PostgreSQL is used.
-    from cartnet.tools.backup.database import open_shop
-
     with open_shop(url, configuration.topology) as database:
         copy_database_groups(database, configuration, writer)
         made_at = database.now()

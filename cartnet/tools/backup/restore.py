@@ -41,6 +41,7 @@ from cartnet.tools.backup.target_shards import (
     update_shard_map,
 )
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+lazy from cartnet.tools.backup.database import database_destination
 
 REAL_SHOP_NOTE: Final = """
 Once started, this copy acts as the real shop: it mails customers and makes refunds. To
@@ -189,19 +190,18 @@ def _destination(
             pictures=pictures,
         )
     try:
-        from cartnet.tools.backup.database import database_destination
+        return database_destination(
+            configuration.engine,
+            configuration.topology,
+            progress,
+            "cartnet-restore-",
+            pictures,
+        )
     except ImportError as error:
         raise ToolError(
             f"[cluster] engine needs the PostgreSQL driver ({error}): run pip "
             "install '.[postgresql]' in cartnet's source directory"
         ) from None
-    return database_destination(
-        configuration.engine,
-        configuration.topology,
-        progress,
-        "cartnet-restore-",
-        pictures,
-    )
 
 
 def _with_added_shards(

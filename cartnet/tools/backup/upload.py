@@ -25,6 +25,7 @@ from cartnet.server.system_environment import system_environment
 from cartnet.shop.assembly.machines import TABLES
 from cartnet.tools.backup.backup import connect, copy_database_groups
 lazy from cartnet.postgres.bulk import BulkDatabase
+lazy from cartnet.tools.backup.database import open_shop
 
 
 def run(configuration: Configuration) -> None:
@@ -84,9 +85,6 @@ class DatabaseSource:
         self._configuration = configuration
 
     def _open(self) -> AbstractContextManager[BulkDatabase]:
-        # Imported late: the driver is installed only where PostgreSQL is used.
-        from cartnet.tools.backup.database import open_shop
-
         return open_shop(self._url, self._configuration.topology)
 
     async def shop_id(self) -> str:

@@ -12,6 +12,12 @@ from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers, is_bucket
+lazy from cartnet.ops.rehearsal import with_rehearsal
+lazy from cartnet.tools.audit import audited
+lazy from cartnet.tools.backup import backup, upload
+lazy from cartnet.tools.backup.offsite import download, list_chains
+lazy from cartnet.tools.backup.verification import verify
+lazy from cartnet.tools.rehearsal import refuse_in_rehearsal
 
 DESCRIPTION: Final = """\
 Write the shop's users, carts, orders, items and other data to one file, while the shop
@@ -80,13 +86,8 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.ops.rehearsal import with_rehearsal
-
     configuration = with_rehearsal(configuration)
     if parsed.upload:
-        from cartnet.tools.backup import upload
-        from cartnet.tools.rehearsal import refuse_in_rehearsal
-
         refuse_in_rehearsal(configuration, "upload backups")
         upload.run(configuration)
         return 0
@@ -97,8 +98,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     if parsed.verify:
         return _verify_backup(parsed.file, configuration)
     if parsed.list:
-        from cartnet.tools.backup.offsite import list_chains
-
         print(*list_chains(configuration, parsed.file), sep="\n")
         return 0
     if is_bucket(parsed.file):
@@ -106,9 +105,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
             "this command cannot back up to a bucket: give a file name instead. The"
             " running shop uploads to [backup] bucket automatically"
         )
-    from cartnet.tools.audit import audited
-    from cartnet.tools.backup import backup
-
     path = Path(parsed.file)
     credentials = not parsed.without_credentials
     with (
@@ -134,13 +130,9 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _verify_backup(backup: str, configuration: Configuration) -> int:
-    from cartnet.tools.backup.verification import verify
-
     with progress.cleared(), ExitStack() as stack:
         path, name = Path(backup), None
         if is_bucket(backup):
-            from cartnet.tools.backup.offsite import download
-
             found = stack.enter_context(
                 download(configuration, backup, None, progress.show, latest_shop=True)
             )

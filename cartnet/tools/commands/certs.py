@@ -7,6 +7,7 @@ from pathlib import Path
 from cartnet.config.configuration import Configuration
 from cartnet.ops.option_types import integer_between
 from cartnet.tools.commands.options import CONFIG, Subparsers
+lazy from cartnet.tools import certificates
 
 
 def add_parser(commands: Subparsers) -> None:
@@ -36,8 +37,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools import certificates
-
     topology, folder = configuration.topology, parsed.folder
     names = (*topology.names, "console")
     created = certificates.create_missing(

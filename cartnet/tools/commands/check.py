@@ -31,6 +31,10 @@ from cartnet.config.configuration import Configuration
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
 from cartnet.verification.live import options as live_options
+lazy from cartnet.ops.operator_login import operator_password
+lazy from cartnet.ops.rehearsal import with_rehearsal
+lazy from cartnet.verification.live import command
+lazy from cartnet.verification.offline import check
 
 DESCRIPTION: Final = """\
 Check the files of a stopped cluster against cartnet's guarantees. The files are copied
@@ -89,8 +93,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         parsed.misused(problem)
     if parsed.live:
         return _check_live(parsed, configuration)
-    from cartnet.verification.offline import check
-
     with progress.cleared():
         report = check.run(configuration, progress.show)
     for line in report.lines():
@@ -99,10 +101,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _check_live(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.ops.operator_login import operator_password
-    from cartnet.ops.rehearsal import with_rehearsal
-    from cartnet.verification.live import command
-
     return command.run(
         with_rehearsal(configuration),
         operator_password(parsed.password_file, configuration, url=None),

@@ -9,6 +9,8 @@ from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
+lazy from cartnet.tools.backup import copy as copying
+lazy from cartnet.tools.backup.live_shop import is_inventory_running
 
 DESCRIPTION: Final = """\
 Copy every user, cart, order and item, with sessions, passwords and idempotency keys.
@@ -53,17 +55,15 @@ def add_parser(commands: Subparsers) -> None:
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     try:
-        from cartnet.tools.backup import copy as copying
+        into_database, into_files = copying.into_database, copying.into_files
     except ImportError as error:
         raise ToolError(
             f"copy needs the PostgreSQL driver ({error}): run pip install "
             "'.[postgresql]' in cartnet's source directory"
         ) from None
-    from cartnet.tools.backup.live_shop import is_inventory_running
-
     with progress.cleared():
         if parsed.to is not None:
-            copied = copying.into_database(
+            copied = into_database(
                 configuration,
                 parsed.to,
                 progress.show,
@@ -72,7 +72,7 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
             )
             destination = "into the database"
         else:
-            copied = copying.into_files(
+            copied = into_files(
                 configuration,
                 parsed.source,
                 progress.show,

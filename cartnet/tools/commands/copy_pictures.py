@@ -7,6 +7,11 @@ from typing import Final
 from cartnet.config.configuration import Configuration
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
+lazy from cartnet.ops.operator_login import operator_password
+lazy from cartnet.server import command_reactor
+lazy from cartnet.tools.copy_pictures import command
+lazy from cartnet.tools.rehearsal import refuse_in_rehearsal
+lazy from cartnet.tools.sample import console_url
 
 SOME_NOT_COPIED: Final = 3
 """The exit status if the command has finished, but some pictures are still linked."""
@@ -35,12 +40,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.ops.operator_login import operator_password
-    from cartnet.server import command_reactor
-    from cartnet.tools.copy_pictures import command
-    from cartnet.tools.rehearsal import refuse_in_rehearsal
-    from cartnet.tools.sample import console_url
-
     if parsed.url is None:
         refuse_in_rehearsal(configuration, "download pictures")
     job = partial(

@@ -13,6 +13,11 @@ from functools import partial
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
+lazy from cartnet.ops import ctl
+lazy from cartnet.ops.operator_login import operator_password
+lazy from cartnet.server import command_reactor
+lazy from cartnet.supervisor.certificate_expiry import describe_expired
+lazy from cartnet.tools import ctl_http
 
 
 def add_parser(commands: Subparsers) -> None:
@@ -31,8 +36,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.ops import ctl
-
     if not " ".join(parsed.command).strip():
         raise ToolError("ctl needs a command, such as: cartnet ctl help")
     if parsed.url is None:
@@ -43,10 +46,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
                 ctl.check_other_processes(configuration)
             raise
     else:
-        from cartnet.ops.operator_login import operator_password
-        from cartnet.server import command_reactor
-        from cartnet.tools import ctl_http
-
         job = partial(
             ctl_http.run_command,
             url=parsed.url,
@@ -57,8 +56,6 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
         reply, succeeded = command_reactor.run_reactor(job)
     (sys.stdout if succeeded else sys.stderr).write(reply)
     if parsed.url is None and configuration.tls is not None:
-        from cartnet.supervisor.certificate_expiry import describe_expired
-
         # The reply says only that replicas are unreachable, or that no leader is.
         for warning in describe_expired(configuration, time.time()):
             print(f"warning: {warning}", file=sys.stderr)

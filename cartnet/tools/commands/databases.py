@@ -12,6 +12,7 @@ from typing import Final
 from cartnet.config.configuration import Configuration
 from cartnet.ops.option_types import integer_between
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
+lazy from cartnet.tools import databases
 
 ROWS_MAX: Final = 1_000_000
 
@@ -32,8 +33,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools import databases
-
     for line in databases.describe(configuration, parsed.rows):
         sys.stdout.write(f"{line}\n")
     return 0

@@ -38,6 +38,7 @@ import argparse
 
 from cartnet.config.configuration import Configuration
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
+lazy from cartnet.tools.doctor import command
 
 
 def add_parser(commands: Subparsers) -> None:
@@ -61,6 +62,4 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools.doctor import command
-
     command.run(configuration, parsed.mail_to, no_mail=parsed.no_mail)

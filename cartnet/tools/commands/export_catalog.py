@@ -14,6 +14,7 @@ from pathlib import Path
 from cartnet.config.configuration import Configuration
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
+lazy from cartnet.tools import catalogue
 
 
 def add_parser(commands: Subparsers) -> None:
@@ -58,8 +59,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools import catalogue
-
     with progress.cleared():
         catalogue.export_catalogue(parsed, configuration)
     return 0

@@ -41,6 +41,7 @@ from cartnet.config.configuration import Configuration
 from cartnet.ops.option_types import integer_between
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
+lazy from cartnet.tools import catalogue
 
 DESCRIPTION: Final = """\
 Import items into the catalogue from a CSV file, an Excel or LibreOffice workbook, a
@@ -228,8 +229,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.tools import catalogue
-
     with progress.cleared():
         lines = catalogue.import_catalogue(parsed, configuration)
     sys.stdout.write("".join(f"{line}\n" for line in lines))

@@ -7,6 +7,7 @@ from typing import Final
 
 from cartnet.tools.commands.options import Subparsers
 from cartnet.tools.init.option_types import parse_domain, parse_hosts
+lazy from cartnet.tools.init import command
 
 DESCRIPTION: Final = """\
 Write cartnet.ini, cartnet.service and Caddyfile for a public shop, and print the
@@ -60,7 +61,5 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace) -> int:
-    from cartnet.tools.init import command
-
     command.run(parsed, os.urandom)  # noqa: TID251 (commands use the real system)
     return 0

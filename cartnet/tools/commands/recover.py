@@ -8,6 +8,11 @@ from typing import Final
 from cartnet.config.configuration import Configuration
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers
+lazy from cartnet.ops.rehearsal import with_rehearsal
+lazy from cartnet.tools.audit import audited
+lazy from cartnet.tools.backup.ownership import keeping_owners
+lazy from cartnet.tools.backup.recovery import recover
+lazy from cartnet.tools.backup.recovery.guard import require_lost_majority
 
 DESCRIPTION: Final = """\
 Recover a group that has permanently lost most of its replicas. Stop the surviving
@@ -53,12 +58,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.ops.rehearsal import with_rehearsal
-    from cartnet.tools.audit import audited
-    from cartnet.tools.backup.ownership import keeping_owners
-    from cartnet.tools.backup.recovery import recover
-    from cartnet.tools.backup.recovery.guard import require_lost_majority
-
     def confirm() -> bool:
         if parsed.yes:
             return True

@@ -13,7 +13,19 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.option_types import unix_time
 from cartnet.tools import progress
 from cartnet.tools.commands.options import CONFIG, DATA, Subparsers, is_bucket
+lazy from cartnet.ops.backups.format import UNREADABLE
+lazy from cartnet.ops.rehearsal import NOTICE
+lazy from cartnet.shop.search.sqlite_index import is_index
+lazy from cartnet.tools.audit import audited
+lazy from cartnet.tools.backup import live_shop, restore
+lazy from cartnet.tools.backup.data_folder import back_up_folder, compare_with_files
+lazy from cartnet.tools.backup.file_writer import require_no_replica_files
 lazy from cartnet.tools.backup.later_data import LaterData
+lazy from cartnet.tools.backup.offsite import compare_with_bucket, download
+lazy from cartnet.tools.backup.order_numbers import list_later_backups
+lazy from cartnet.tools.backup.ownership import keeping_owners
+lazy from cartnet.tools.backup.replacement import replacing_files
+lazy from cartnet.tools.backup.watched_folder import HungFolderError
 
 DESCRIPTION: Final = """\
 Create the files of all replicas from a backup, in a data folder that has no replica
@@ -78,13 +90,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.ops.rehearsal import NOTICE
-    from cartnet.shop.search.sqlite_index import is_index
-    from cartnet.tools.audit import audited
-    from cartnet.tools.backup import live_shop, restore
-    from cartnet.tools.backup.ownership import keeping_owners
-    from cartnet.tools.backup.replacement import replacing_files
-
     if parsed.until is not None and not is_bucket(parsed.file):
         parsed.misused(
             "--until needs a bucket, because a backup file holds the shop"
@@ -144,9 +149,6 @@ def _check_replaced_files(
     later: LaterData,
 ) -> None:
     """Add the present files to ``later``. Drop no order without ``--drop-changes``."""
-    from cartnet.shop.search.sqlite_index import is_index
-    from cartnet.tools.backup.data_folder import compare_with_files
-
     data, is_unreadable = configuration.data, False
     is_kept = os.path.isdir(parsed.file) and data.samefile(parsed.file)
     if not (is_kept or all(map(is_index, data.glob("*.db")))):
@@ -174,13 +176,8 @@ def _backup_file(
 
     A rehearsal contacts nothing outside, so it reads only a bucket that it is given.
     """
-    from cartnet.tools.backup.later_data import LaterData
-    from cartnet.tools.backup.order_numbers import list_later_backups
-
     later, path = LaterData(), Path(parsed.file)
     if os.path.isdir(parsed.file):
-        from cartnet.tools.backup.data_folder import back_up_folder
-
         with back_up_folder(configuration, path, progress.show, progress.warn) as file:
             if not parsed.rehearsal:
                 _read_bucket(configuration, file, later)
@@ -194,9 +191,6 @@ def _backup_file(
             _read_bucket(configuration, path, later)
         yield path, [], later
         return
-    from cartnet.tools.backup.file_writer import require_no_replica_files
-    from cartnet.tools.backup.offsite import download
-
     workspace = None
     if configuration.engine is None:
         require_no_replica_files(configuration)  # The download may take long.
@@ -209,13 +203,8 @@ def _backup_file(
 
 def _read_bucket(configuration: Configuration, kept: Path, later: LaterData) -> None:
     """Add the later entries of the configured bucket, if any, to ``later``."""
-    from cartnet.ops.backups.format import UNREADABLE
-
     if configuration.offsite is None:
         return
-    from cartnet.tools.backup.offsite import compare_with_bucket
-    from cartnet.tools.backup.watched_folder import HungFolderError
-
     try:
         with suppress(*UNREADABLE):  # The restore itself reports a damaged backup.
             compare_with_bucket(configuration, kept, progress.show, later)

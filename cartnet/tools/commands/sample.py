@@ -11,6 +11,9 @@ from functools import partial
 
 from cartnet.config.configuration import Configuration
 from cartnet.tools.commands.options import CONFIG, CONSOLE, DATA, Subparsers
+lazy from cartnet.ops.operator_login import operator_password
+lazy from cartnet.server import command_reactor
+lazy from cartnet.tools import sample
 
 
 def add_parser(commands: Subparsers) -> None:
@@ -35,10 +38,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    from cartnet.ops.operator_login import operator_password
-    from cartnet.server import command_reactor
-    from cartnet.tools import sample
-
     url = parsed.url or sample.console_url(configuration)
     password = operator_password(parsed.password_file, configuration, parsed.url)
     job = partial(

@@ -6,6 +6,7 @@ from typing import Final
 
 from cartnet.ops.option_types import integer_between
 from cartnet.tools.commands.options import Subparsers
+lazy from cartnet.tools import simulate
 
 DESCRIPTION: Final = """\
 Run a cluster's production code on a simulated clock, network and disks, while
@@ -81,8 +82,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace) -> int:
-    from cartnet.tools import simulate
-
     return simulate.run(parsed)
 
 

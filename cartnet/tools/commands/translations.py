@@ -11,6 +11,7 @@ from pathlib import Path
 
 from cartnet.ops.errors import ToolError
 from cartnet.tools.commands.options import Subparsers
+lazy from cartnet.tools import translations
 
 
 def add_parser(commands: Subparsers) -> None:
@@ -26,8 +27,6 @@ def add_parser(commands: Subparsers) -> None:
 
 
 def run(parsed: argparse.Namespace) -> int:
-    from cartnet.tools import translations
-
     summaries, problems = translations.update(parsed.files)
     sys.stdout.write("".join(f"{line}\n" for line in summaries))
     if problems:

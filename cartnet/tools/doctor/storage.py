@@ -11,6 +11,9 @@ from cartnet.supervisor.disk_space import measure_disk
 from cartnet.tools.doctor.findings import Finding, failed, ok, sentence, warning
 from cartnet.tools.doctor.http import describe
 from cartnet.tools.doctor.runner import Check
+lazy from cartnet.postgres import encoding
+lazy from cartnet.postgres.inspection import DatabaseUnusable, inspect_database
+lazy from cartnet.postgres.schema import UNEXPECTEDLY_EMPTY
 
 
 def folder_checks(configuration: Configuration) -> list[Check]:
@@ -62,9 +65,7 @@ def check_database(configuration: Configuration) -> Iterator[Finding]:
     if configuration.engine is None:
         return
     try:
-        from cartnet.postgres import encoding
-        from cartnet.postgres.inspection import DatabaseUnusable, inspect_database
-        from cartnet.postgres.schema import UNEXPECTEDLY_EMPTY
+        state = inspect_database(configuration.engine, configuration.topology)
     except ImportError as error:
         yield failed(
             "database",
@@ -72,8 +73,6 @@ def check_database(configuration: Configuration) -> Iterator[Finding]:
             " cartnet's source directory.",
         )
         return
-    try:
-        state = inspect_database(configuration.engine, configuration.topology)
     except DatabaseUnusable as error:
         yield failed("database", sentence(error))
         return

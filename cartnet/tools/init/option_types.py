@@ -3,6 +3,8 @@
 import argparse
 from typing import Final
 
+lazy import idna
+
 from cartnet.replication.cluster.address import is_loopback, join, split
 
 HOSTS_MIN: Final = 3
@@ -13,8 +15,6 @@ HOSTS_MAX: Final = 9
 
 def parse_domain(text: str) -> str:
     """Return the ASCII form of a domain name, which may be written as a URL."""
-    import idna
-
     name = text.strip().lower().removeprefix("https://").removeprefix("http://")
     name = name.removesuffix("/")
     if any(each in name for each in "/:"):

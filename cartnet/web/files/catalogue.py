@@ -21,6 +21,7 @@ from cartnet.base.currencies import Currency
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.base.limits import STOCK_MAX
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.shop.api.call import BoundCall
@@ -44,9 +45,14 @@ from cartnet.web.http.requests import (
     reject_cross_origin,
 )
 from cartnet.web.http.responses import respond
-lazy from cartnet.importer.fields.context import ImportOptions
-lazy from cartnet.importer.importer import Progress
-lazy from cartnet.importer.plan.report import Report
+lazy from cartnet.importer.fields.cells.money import PriceReading
+lazy from cartnet.importer.fields.context import ImportOptions, SignedStock, WeightUnit
+lazy from cartnet.importer.fields.options import with_layout
+lazy from cartnet.importer.fields.preview import UnreadableWithPreview
+lazy from cartnet.importer.importer import Importer, Progress, read_plan
+lazy from cartnet.importer.plan.report import Report, format_remark
+lazy from cartnet.importer.writer import CsvExport
+lazy from cartnet.web.files.plan_runners import PlanHost, needs_child
 lazy from cartnet.web.http.channel import HttpRequest
 
 PARAMETERS: Final = (
@@ -105,16 +111,17 @@ class CatalogueFileHandlers:
         """Import the uploaded file atomically and respond with a report."""
         reject_cross_origin(request)
         query = parse_query(request, PARAMETERS, _REPEATABLE)
-        options = _parse_options(query)
         check, replace, shows_progress = (
             _parse_flag(query, each) for each in ("check", "replace", "progress")
         )
         key = request.getHeader("Idempotency-Key")
         name, clock = query.get("name") or "the file", self._environment.clock
-        # An import continues if the client disconnects. A preview stops, because nobody
-        # would see its result.
-        status = _ImportStatus(request, clock, needs_client=check)
         with _take_body(request) as file:
+            await load_lazy_imports(__name__, self._environment)
+            options = _parse_options(query)
+            # An import continues if the client disconnects. A preview stops, because
+            # nobody would see its result.
+            status = _ImportStatus(request, clock, needs_client=check)
             shop = ShopClient(self._calls, clock, request)
             await require_catalogue_permission(shop)
             work = self._import(
@@ -134,8 +141,7 @@ class CatalogueFileHandlers:
 
     async def import_own_file(self, shop: ShopClient, file: IO[bytes]) -> Report:
         """Import a server-made file. The caller must check the user's permission."""
-        from cartnet.importer.fields.context import ImportOptions
-
+        await load_lazy_imports(__name__, self._environment)
         # Otherwise the file would count as an export, whose removed items stay removed.
         options = ImportOptions(all_cells=True)
         return await self._import(shop, file, "the file", options, lambda _: None)
@@ -151,11 +157,6 @@ class CatalogueFileHandlers:
         replace: bool = False,
         key: str | None = None,
     ) -> Report:
-        from cartnet.importer.fields.preview import UnreadableWithPreview
-        from cartnet.importer.importer import Importer, read_plan
-        from cartnet.importer.plan.report import format_remark
-        from cartnet.web.files.plan_runners import PlanHost, needs_child
-
         environment = self._environment
         # One child process at a time bounds the memory that imports need.
         lock = self._one_child if needs_child(file) else DeferredLock()
@@ -192,8 +193,6 @@ class CatalogueFileHandlers:
 
     async def export_file(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Respond with the catalogue as CSV, which is read page by page."""
-        from cartnet.importer.writer import CsvExport
-
         reject_cross_origin(request)
         query = read_query(request, (*FORMAT_PARAMETERS, "for_editing"))
         for_editing = _parse_flag(query, "for_editing", default="true")
@@ -201,6 +200,7 @@ class CatalogueFileHandlers:
         shop = ShopClient(self._calls, self._environment.clock, request)
         await require_catalogue_permission(shop)
         info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
+        await load_lazy_imports(__name__, self._environment)
         export = CsvExport(
             info.decimals,
             chosen.separator,
@@ -247,8 +247,6 @@ class _ImportStatus:
     def __init__(
         self, request: HttpRequest, clock: IReactorTime, *, needs_client: bool
     ) -> None:
-        from cartnet.importer.importer import Progress
-
         self._request = request
         self._needs_client = needs_client
         self._progress = Progress("waiting")
@@ -295,10 +293,6 @@ async def require_catalogue_permission(shop: ShopClient) -> None:
 
 
 def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
-    from cartnet.importer.fields.cells.money import PriceReading
-    from cartnet.importer.fields.context import ImportOptions, SignedStock, WeightUnit
-    from cartnet.importer.fields.options import with_layout
-
     prices: Any = None
     if "prices" in query:
         prices = require_one_of("prices", query["prices"], get_args(PriceReading))

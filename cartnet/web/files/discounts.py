@@ -6,6 +6,7 @@ import msgspec
 
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.shop.discounts.calls import LIST_DISCOUNTS, PUT_DISCOUNT
 from cartnet.shop.search.calls import FIND_ITEMS
 from cartnet.shop.settings.calls import GET_SETTINGS
@@ -14,16 +15,14 @@ from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
+lazy from cartnet.importer.uploads.discount_plan import plan_upload, to_arguments
+lazy from cartnet.web.files.upload_reader import read_upload
 
 
 async def upload_discounts(
     calls: CallDispatcher, environment: Environment, request: HttpRequest, _: object
 ) -> bytes:
     """Create the codes one by one unless ``check`` is set, and send a report."""
-    # These import the spreadsheet modules, which take several MiB.
-    from cartnet.importer.uploads.discount_plan import plan_upload, to_arguments
-    from cartnet.web.files.upload_reader import read_upload
-
     reject_cross_origin(request)
     query = read_query(request, ("check", "encoding", "trust_minimums"))
     assert request.content is not None, "the body has been received"
@@ -39,6 +38,7 @@ async def upload_discounts(
     highest_price = dearest.items[0].price if dearest and dearest.items else None
     trusts_minimums = parse_flag(query, "trust_minimums")
     context = settings, stored, environment.wall(), trusts_minimums, highest_price
+    await load_lazy_imports(__name__, environment)
     report, encoding = await read_upload(
         environment, plan_upload, data, *context, encoding=query.get("encoding")
     )

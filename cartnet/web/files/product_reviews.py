@@ -3,6 +3,7 @@
 import msgspec
 
 from cartnet.base.environment import Environment
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.web.files.catalogue import require_catalogue_permission
 from cartnet.web.files.csv_format import parse_flag
@@ -10,6 +11,9 @@ from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
+lazy from cartnet.importer.uploads import review_upload
+lazy from cartnet.importer.uploads.review_plan import plan_upload
+lazy from cartnet.web.files.upload_reader import read_upload
 
 
 class _ShopInfo(msgspec.Struct, frozen=True):
@@ -21,11 +25,6 @@ async def upload_reviews(
     calls: CallDispatcher, environment: Environment, request: HttpRequest, _: object
 ) -> bytes:
     """Publish the file's new reviews unless ``check`` is set, and send a report."""
-    # These import the spreadsheet modules, which take several MiB.
-    from cartnet.importer.uploads import review_upload
-    from cartnet.importer.uploads.review_plan import plan_upload
-    from cartnet.web.files.upload_reader import read_upload
-
     reject_cross_origin(request)
     query = read_query(request, ("check", "encoding"))
     is_preview = parse_flag(query, "check")
@@ -35,6 +34,7 @@ async def upload_reviews(
     await require_catalogue_permission(shop)
     info = await shop.send(GET_SHOP().decoded_as(_ShopInfo))
     context = info.timezone, environment.wall()
+    await load_lazy_imports(__name__, environment)
     plan, encoding = await read_upload(
         environment, plan_upload, data, *context, encoding=query.get("encoding")
     )

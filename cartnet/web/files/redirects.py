@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from cartnet.base.categories import parse_category_url
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.config.shop import ShopConfig
 from cartnet.importer.uploads.parts import split_into_parts
 from cartnet.shop.redirects.calls import (
@@ -33,6 +34,8 @@ from cartnet.web.http.requests import (
     reject_cross_origin,
 )
 from cartnet.web.http.responses import respond
+lazy from cartnet.importer.uploads.redirect_plan import plan_upload
+lazy from cartnet.web.files.upload_reader import read_upload
 
 _TITLES: Final = ("Redirect from", "Redirect to")
 _STORED_IN_PROCESS_MAX: Final = 2_000
@@ -50,10 +53,6 @@ class RedirectFileHandlers:
 
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Add the file's redirects unless ``check`` is set, and send a report."""
-        # These import the spreadsheet modules, which take several MiB.
-        from cartnet.importer.uploads.redirect_plan import plan_upload
-        from cartnet.web.files.upload_reader import read_upload
-
         reject_cross_origin(request)
         query = read_query(request, ("check", "encoding", "other_sites"))
         only_checks = parse_flag(query, "check")
@@ -63,6 +62,7 @@ class RedirectFileHandlers:
         shop = ShopClient(self._calls, self._environment.clock, request)
         stored = await self._list(shop)
         hosts = [header(request, "Host") or "", urlsplit(self._config.url or "").netloc]
+        await load_lazy_imports(__name__, self._environment)
         plan, encoding = await read_upload(
             self._environment,
             plan_upload,

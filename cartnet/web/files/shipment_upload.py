@@ -9,6 +9,7 @@ import msgspec
 
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.base.timeouts import gather
 from cartnet.importer.uploads.recipients import Recipient
 from cartnet.shop.orders import packing
@@ -21,7 +22,8 @@ from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
-lazy from cartnet.importer.uploads.shipment_rows import Parcel
+lazy from cartnet.importer.uploads.shipment_rows import Parcel, read_parcels
+lazy from cartnet.web.files.upload_reader import read_upload
 
 COLUMN_PARAMETERS: Final = ("order_column", "tracking_column")
 
@@ -48,10 +50,6 @@ class ShipmentUpload:
 
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Match the rows to orders, ship those unless ``check`` is set, and report."""
-        # These import the spreadsheet modules, which take several MiB.
-        from cartnet.importer.uploads.shipment_rows import read_parcels
-        from cartnet.web.files.upload_reader import read_upload
-
         reject_cross_origin(request)
         parameters = "check", "encoding", "skip_warnings", *COLUMN_PARAMETERS
         query = read_query(request, parameters)
@@ -62,6 +60,7 @@ class ShipmentUpload:
         rights = await shop.require_right("packing")
         absent = "The shop has no such order." if "orders" in rights else packing.ABSENT
         chosen = [query.get(name, "") for name in COLUMN_PARAMETERS]
+        await load_lazy_imports(__name__, self.environment)
         report, encoding = await read_upload(
             self.environment,
             read_parcels,

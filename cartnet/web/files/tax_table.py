@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.shop.settings.calls import GET_SETTINGS
 from cartnet.shop.tax_table.calls import STAGE_TAX_RATES, SWITCH_TAX_TABLE
 from cartnet.web.files.csv_format import parse_flag
@@ -14,6 +15,8 @@ from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
+lazy from cartnet.importer.uploads.tax_plan import plan_upload
+lazy from cartnet.web.files.upload_reader import read_upload
 
 
 class TaxTableUpload:
@@ -25,10 +28,6 @@ class TaxTableUpload:
 
     async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Check the file, import it unless ``check`` is set, and send a report."""
-        # These import the spreadsheet modules, which take several MiB.
-        from cartnet.importer.uploads.tax_plan import plan_upload
-        from cartnet.web.files.upload_reader import read_upload
-
         reject_cross_origin(request)
         query = read_query(request, ("check", "encoding"))
         only_checks = parse_flag(query, "check")
@@ -37,6 +36,7 @@ class TaxTableUpload:
         shop = ShopClient(self._calls, self._environment.clock, request)
         settings = await shop.send(GET_SETTINGS(), first=True)
         # Even a tiny file is costly, because one range can have 100,000 postcodes.
+        await load_lazy_imports(__name__, self._environment)
         plan, encoding = await read_upload(
             self._environment,
             plan_upload,

@@ -35,9 +35,6 @@ class ManualHandler:
 
     @cached_property
     def _site(self) -> ManualSite:
-        # Import it only now, because most servers are never asked for the manual.
-        from cartnet.web.manual.site import ManualSite
-
         return ManualSite(self._static)
 
     async def serve(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:

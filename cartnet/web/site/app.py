@@ -75,6 +75,7 @@ from cartnet.web.site.request_queue import RequestKind, RequestQueue
 from cartnet.web.site.unsubscribe import UnsubscribePage
 from cartnet.web.woocommerce.api import WooCommerceApi
 from cartnet.web.woocommerce.approval import APPROVE, AUTHORIZE, redirect_to_page
+lazy from cartnet.web.site.openapi import document
 
 HTTP_REQUESTS_MAX: Final = 4_096
 """The most HTTP requests in flight, including those whose clients have disconnected.
@@ -96,9 +97,6 @@ type _Handler = Callable[[HttpRequest, Mapping[str, str]], _Response]
 
 @cache
 def _encode_openapi(*, secure: bool) -> bytes:
-    # Import it only now, because most servers are never asked for the document.
-    from cartnet.web.site.openapi import document
-
     return msgspec.json.encode(document(secure=secure))
 
 

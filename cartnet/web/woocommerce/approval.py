@@ -9,6 +9,7 @@ from twisted.internet import defer
 
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.shop.accounts.apps.calls import CREATE_APP_KEY
 from cartnet.shop.accounts.apps.machine import Scope
 from cartnet.shop.accounts.calls import REMOVE_TOKEN
@@ -17,6 +18,7 @@ from cartnet.web.files.shop_client import ShopClient
 from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import CallDispatcher, reject_cross_origin
 from cartnet.web.http.responses import respond
+lazy from cartnet.shop.notifications.webhook import post
 
 AUTHORIZE: Final = "/wc-auth/v1/authorize"
 APPROVE: Final = "/api/v1/apps/approve"
@@ -95,9 +97,7 @@ class AppApproval:
 
     async def _deliver(self, url: str, body: bytes) -> str | None:
         """Post a key to its app. If that fails, return the reason."""
-        # Import it only now, because most servers never need an HTTP client.
-        from cartnet.shop.notifications.webhook import post
-
+        await load_lazy_imports(__name__, self._environment)
         sent = defer.Deferred.fromCoroutine(
             post(self._reactor, url, body, {}, allow_private=self._allow_private)
         )

@@ -6,6 +6,7 @@ from cartnet.base.child_process import TookTooLong, serve_calls
 from cartnet.base.environment import Environment
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX
 from cartnet.base.worker_process import WorkerProcess
+from cartnet.importer.fields.cells.html_markdown import to_markdown
 from cartnet.importer.fields.cells.html_text import plain_text
 from cartnet.web.woocommerce.wire import invalid
 
@@ -34,9 +35,6 @@ def serve() -> None:
 
 
 def _convert(html: str) -> dict[str, str]:
-    # Import it only now, because the Markdown parser costs every server memory.
-    from cartnet.importer.fields.cells.html_markdown import to_markdown
-
     return {
         "description": plain_text(html)[:DESCRIPTION_CHARACTERS_MAX],
         "description_markdown": to_markdown(html, keeps_lines=True).text,

@@ -16,6 +16,7 @@ from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.machines import isolated
 from tests.system.picture_client import upload
+lazy from tests.browser.webkit import open_webkit
 
 pytestmark = pytest.mark.skipif(
     not (find_spec("selenium") and all(map(shutil.which, ("WebKitWebDriver", "Xvfb")))),
@@ -117,8 +118,6 @@ def filter_on_a_phone(shop: ShopHelper, browser) -> None:
 
 @pytest.mark.parametrize("story", [buy, filter_on_a_phone])
 def test_guest_shops(tmp_path: Path, story) -> None:
-    from tests.browser.webkit import open_webkit
-
     def run() -> None:
         with temporary_cluster(
             tmp_path / "shop", UNREPLICATED, console=True

@@ -12,6 +12,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+lazy from lxml import etree
+lazy from saxonche import PySaxonProcessor
 
 VERAPDF = Path(sys.prefix) / "verapdf"
 
@@ -26,9 +28,6 @@ needs_verapdf = pytest.mark.skipif(not VERAPDF.is_dir(), reason="needs veraPDF")
 
 @cache
 def _validators():
-    from lxml import etree
-    from saxonche import PySaxonProcessor
-
     package = Path(find_spec("facturx").origin).parent
     folder = package / "xsd_and_schematron" / "facturx-en16931"
     saxon = PySaxonProcessor(license=False)
@@ -40,8 +39,6 @@ def _validators():
 
 def xml_problems(xml):
     """Return the errors of the XSD, and the Schematron's errors and warnings."""
-    from lxml import etree
-
     schema, saxon, rules = _validators()
     if not schema.validate(etree.fromstring(xml)):
         return [each.message for each in schema.error_log]

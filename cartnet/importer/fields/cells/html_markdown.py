@@ -8,6 +8,7 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from cartnet.importer.fields.cells.html_text import html_in
+lazy from cartnet.importer.fields.cells.markdown_writer import write_markdown
 
 _FORMATTING: Final = re.compile(r"<(?:[abi]|strong|em|li|h[1-6]|table)\b", re.I)
 
@@ -29,7 +30,4 @@ def to_markdown(description: str, *, keeps_lines: bool = False) -> Markdown:
     html = html_in(description)
     if html is None or not _FORMATTING.search(html):
         return Markdown()
-    # Import it only now, because its libraries cost 0.1 s and several megabytes.
-    from cartnet.importer.fields.cells.markdown_writer import write_markdown
-
     return Markdown(*write_markdown(html, keeps_lines=keeps_lines))

@@ -10,6 +10,7 @@ from typing import NamedTuple, Protocol
 from cartnet.config.backups import VARIABLES, Offsite
 from cartnet.ops.errors import ToolError
 from cartnet.replication.storage.folders import sync_folder
+lazy from cartnet.ops.backups.offsite.s3 import S3Bucket
 
 
 class BucketError(ToolError):
@@ -62,10 +63,9 @@ def open_bucket(settings: Offsite) -> Bucket:
         return FolderBucket(Path(settings.bucket.removeprefix("file://")))
     require_settings(settings)
     try:
-        from cartnet.ops.backups.offsite.s3 import S3Bucket
+        return S3Bucket(settings)
     except ImportError as error:
         raise missing_library(error) from None
-    return S3Bucket(settings)
 
 
 def require_settings(settings: Offsite) -> None:

@@ -3,6 +3,7 @@
 import re
 from typing import Any, Final
 
+lazy from cryptography.x509 import DNSName, SubjectAlternativeName
 lazy from OpenSSL.crypto import X509
 
 TLS_FIRST_BYTE: Final = 0x16
@@ -20,9 +21,6 @@ def peer_dns_names(transport: Any) -> frozenset[str] | None:
 
 def dns_names(certificate: X509) -> frozenset[str]:
     """Return the DNS names in a certificate's subjectAltName, in lower case."""
-    # Imported here because it is slow to import, and most clusters have no TLS.
-    from cryptography.x509 import DNSName, SubjectAlternativeName
-
     return frozenset(
         name.lower()
         for extension in certificate.to_cryptography().extensions

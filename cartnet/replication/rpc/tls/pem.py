@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-lazy from cryptography.x509 import Certificate
+lazy from cryptography.x509 import Certificate, load_pem_x509_certificates
 
 from cartnet.replication.cluster.tls_settings import TlsSettings
 
@@ -38,9 +38,6 @@ def read_certificates(path: Path) -> list[Certificate]:
     :raises OSError: the file cannot be read.
     :raises ValueError: the file has no certificate, or a malformed one.
     """
-    # Imported here because it is slow to import, and most clusters have no TLS.
-    from cryptography.x509 import load_pem_x509_certificates
-
     try:
         return load_pem_x509_certificates(path.read_bytes())
     except ValueError:

@@ -3,7 +3,7 @@
 from typing import Final
 
 import msgspec
-lazy import segno
+import segno
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.routes import args_with_address

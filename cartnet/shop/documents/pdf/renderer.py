@@ -17,6 +17,7 @@ from cartnet.base.environment import Environment
 from cartnet.base.translations import install_translations
 from cartnet.base.worker_process import WorkerProcess
 from cartnet.shop.documents.results import Document
+lazy from cartnet.shop.documents.pdf.archive import make_pdf
 
 PDF_SECONDS_MAX: Final = 30
 """The longest that making one PDF file may take."""
@@ -95,8 +96,6 @@ class PdfRenderer(WorkerProcess):
 
 def serve() -> None:
     """Make files until the parent closes standard input. The child runs this."""
-    from cartnet.shop.documents.pdf.archive import make_pdf
-
     install_once = cache(install_translations)
 
     def render(

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from cartnet.base.contact import labelled_values
 from cartnet.base.i18n import _, current_locale, use_language
-from cartnet.base.translations import N_
+from cartnet.base.translatable import N_
 from cartnet.shop.notifications.mails.announcements import announce_change
 from cartnet.shop.notifications.mails.mail_layout import (
     Block,

@@ -30,6 +30,7 @@ from cartnet.shop.product_reviews.eligibility import (
 )
 from cartnet.shop.product_reviews.queries import names_to_request
 from cartnet.shop.product_reviews.requests import calls, commands, machine
+from cartnet.shop.product_reviews.requests.mail import request_mail
 from cartnet.shop.product_reviews.requests.tables import ReviewRequestRow
 from cartnet.shop.unsubscribes.queries import is_void
 from cartnet.shop.unsubscribes.tokens import make_token
@@ -220,9 +221,6 @@ class ReviewRequestJob(ShardJob):
         :param until: The time of the latest shipment whose request is due.
         :raises _NotDue: If the shipment is taken back, or was repeated only recently.
         """
-        # Imported here because it is slow to import.
-        from cartnet.shop.product_reviews.requests.mail import request_mail
-
         order = (await self.send(shard, calls.READ_CONSENTING_ORDER(order_id))).order
         if order is None or order.status == "cancelled" or find_refusal(order):
             return None

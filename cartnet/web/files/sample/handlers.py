@@ -10,6 +10,7 @@ from msgspec import UNSET, UnsetType
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.i18n import use_language
+from cartnet.base.lazy_imports import load_lazy_imports
 from cartnet.base.resources import resource
 from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import CHANGE_ITEM, GET_ITEMS, REMOVE_ITEM
@@ -23,10 +24,11 @@ from cartnet.web.files.csv_format import parse_flag
 from cartnet.web.files.sample import trial_shop
 from cartnet.web.files.sample.items import sample_extras, sample_home_page, sample_items
 from cartnet.web.files.shop_client import ShopClient
+from cartnet.web.http.channel import HttpRequest
 from cartnet.web.http.requests import CallDispatcher, read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
+lazy from cartnet.importer.writer import CsvExport
 lazy from cartnet.shop.pictures.library import PictureLibrary
-lazy from cartnet.web.http.channel import HttpRequest
 
 SAMPLE: Final = "/api/v1/catalogue/sample"
 
@@ -93,8 +95,6 @@ class SampleHandlers:
 
     async def add_items(self, shop: ShopClient) -> tuple[SampleStatus, list[str]]:
         """Import the missing sample items, and return the changes and all their ids."""
-        from cartnet.importer.writer import CsvExport
-
         taken, samples = await self._look_up(shop)
         info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
         with use_language(info.language):
@@ -106,6 +106,7 @@ class SampleHandlers:
             for item in missing:
                 picture = await self._upload(item.picture)
                 items.append(msgspec.structs.replace(item, picture=picture))
+            await load_lazy_imports(__name__, self._environment)
             file = CsvExport(info.decimals).format(DescribedItems(tuple(items), None))
             report = await self._catalogue.import_own_file(shop, BytesIO(file))
             added, removed = report.added, report.removed
