@@ -22,7 +22,7 @@ def test_replicas(tmp_path: Path) -> None:
     groups = {"lb": 3, "s1": 3, "it": 3}
     with temporary_cluster(tmp_path / "cluster", groups, extra=SETTINGS) as cluster:
         rollout = Rollout(cluster)
-        assert replica_minimums(cluster) == {0}
+        assert replica_minimums(cluster) == {OLDEST_SERVED - 1}
         with rollout.selling():
             rollout.wait_for_sales()
             for host in (1, 0, 2):
@@ -30,9 +30,11 @@ def test_replicas(tmp_path: Path) -> None:
                 for group in groups:
                     cluster.wait_until_leads(cluster.members(group)[0])
                 rollout.wait_for_sales()
-                eventually(
-                    lambda: replica_minimums(cluster) == {OLDEST_SERVED}, "the minimum"
-                )
+                if host != 1:  # Host 0 leads, and only a new leader raises the minimum.
+                    eventually(
+                        lambda: replica_minimums(cluster) == {OLDEST_SERVED},
+                        "the minimum",
+                    )
             cluster.wait_until_upgraded()
             rollout.wait_for_sales()
 
@@ -42,11 +44,11 @@ def test_replicas(tmp_path: Path) -> None:
         assert not list(cluster.folder.glob("db/*.set-aside-*"))
 
 
-@pytest.mark.parametrize("minimum", [0, OLDEST_SERVED])
+@pytest.mark.parametrize("minimum", [OLDEST_SERVED - 1, OLDEST_SERVED])
 def test_postgresql(minimum: int, tmp_path: Path, server: Server) -> None:
     """An old and a new process share the database.
 
-    The minimum version is 0 in a shop that has never finished an upgrade.
+    The minimum version is the lower one if the last upgrade was never finished.
     """
     database = f"rolling_{minimum}"
     with temporary_cluster(
