@@ -11,6 +11,7 @@ import cartnet
 from cartnet import __version__
 from cartnet.base import versions
 from tests.released import LATEST, source
+from tests.released.operator_calls import failure
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
@@ -71,8 +72,8 @@ class RollbackTests(SynchronousTestCase):
     def test_rollback_works_until_groups_are_upgraded(self) -> None:
         """A process can roll back, without its files, until its groups are upgraded.
 
-        After that the groups reject it and both logs explain why. Its balancer still
-        serves.
+        After that the groups reject it and both logs explain why. Its empty balancer
+        refuses calls, and the others go on selling.
         """
         extra = f"[timing]\nlog_kept = {LOG_KEPT}\n"
         groups = {"lb": 3, "s1": 3, "it": 1}
@@ -104,10 +105,10 @@ class RollbackTests(SynchronousTestCase):
                     )
                     self._wait_until_logged(cluster, name, f"other side: {reason}")
                     self._wait_until_logged(cluster, other, reason)
-                with RetryingClient("ada", [cluster.addresses["lb1"]]) as ada:
-                    ada.sign_up()
-                    ada.call("add_to_cart", {"item": "A", "quantity": 2})
-                    self.assertEqual(ada.call("checkout")["total"], 200)
+                error = failure(cluster.addresses["lb1"], "create_guest", {})
+                self.assertEqual(error.code, "unavailable")
+                self.assertIn("lb1 is not serving yet", error.message)
+                crowd.wait_for_progress()
                 crowd.verify()
             cluster.stop()
 
