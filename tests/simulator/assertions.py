@@ -1,16 +1,19 @@
 """Assertions over complete simulator runs."""
 
-from contextlib import nullcontext
+from contextlib import ExitStack
 from dataclasses import replace
 from typing import Any
 
 from cartnet.verification.simulator.options import draw
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
-from tests.simulator.profiles import lift_login_limit
+from tests.simulator.profiles import lift_login_limit, shorten_time_to_pay
 
 MINUTES = 0.1
 SEEDS_MAX = 20
+
+SECONDS_TO_PAY_AFTER_FAULTS = 4
+"""In a targeted run, a customer's time to pay is this much longer than the faults."""
 
 
 def assert_clean(seed: int, minutes: float = MINUTES, **options: Any) -> RunResult:
@@ -22,7 +25,12 @@ def assert_clean(seed: int, minutes: float = MINUTES, **options: Any) -> RunResu
         )
         features["reviews"] = features["visits"] = False
         options = {**features, "catalogue": None, "offsite": None, **options}
-    with lift_login_limit() if options else nullcontext():
+    with ExitStack() as patches:
+        if options:
+            patches.enter_context(lift_login_limit())
+        if options and options.get("former") is None:
+            seconds = round(60 * minutes) + SECONDS_TO_PAY_AFTER_FAULTS
+            patches.enter_context(shorten_time_to_pay(seconds))
         outcome = Simulation(seed, replace(draw(seed), **options)).run(minutes)
     assert outcome.status == 0, f"seed {seed} with {options}: {outcome.error}"
     return outcome

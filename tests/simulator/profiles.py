@@ -5,8 +5,8 @@ only delays, victims and the customers' choices to the seed. A test that uses a 
 therefore keeps its meaning when a change to the product alters every history.
 """
 
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, override
@@ -14,10 +14,13 @@ from unittest.mock import patch
 
 from cartnet.config.shop import Terms
 from cartnet.shop.api import throttle
+from cartnet.shop.pricing import order_prices
+from cartnet.verification.simulator import stripe
 from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.options import SimulationOptions
 from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.owner import PAYMENT_MINUTES
 
 WAIT_SECONDS_MAX = 20.0
 
@@ -62,6 +65,28 @@ def lift_login_limit() -> AbstractContextManager[object]:
     then idles for a minute. ``cartnet simulate`` keeps the limit.
     """
     return patch.object(throttle, "LOGIN_FAILURES_PER_MINUTE_MAX", 10_000)
+
+
+@contextmanager
+def shorten_time_to_pay(seconds: int) -> Iterator[None]:
+    """Give orders this much time to be paid, instead of the settings' minute.
+
+    The settings allow no less, and the cluster would idle until the last order expires.
+    Stripe's slowest shoppers still pay at about the deadline. Do not use this with a
+    former release, whose replicas would keep the minute.
+    """
+    usual, minute = order_prices.payment_seconds, 60 * PAYMENT_MINUTES
+
+    def shorten(time: float) -> float:
+        return seconds if time == minute else time
+
+    with (
+        patch.object(order_prices, "payment_seconds", lambda *a: shorten(usual(*a))),
+        patch.object(
+            stripe, "PAYMENT_SECONDS", [*map(shorten, stripe.PAYMENT_SECONDS)]
+        ),
+    ):
+        yield
 
 
 class EarlyCheckedRun(Simulation):
