@@ -1,12 +1,15 @@
 """Sales, rules for codes and tax tables keep invariants C1 to C8 under faults."""
 
-from typing import Any
+from typing import Any, override
 
 import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.world import EPOCH
-from cartnet.verification.workload import offers
+from cartnet.verification.workload import offers, workload
+from cartnet.verification.workload.importer import EXTRA_ITEMS
+from cartnet.verification.workload.marketer import Marketer
+from cartnet.verification.workload.owner import CODES
 from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
@@ -24,7 +27,44 @@ CRASHES_AND_JUMPS: dict[str, Any] = {
 }
 
 
-def test_leaders_crash_and_clocks_jump() -> None:
+class EagerMarketer(Marketer):
+    """Arranges at once what the usual marketer's steps combine only in many seeds."""
+
+    @override
+    async def _manage(self) -> None:
+        await self._change_welcome_code()
+        await self._rename()
+        await self._load_tax_table()
+        await self._edit_item()
+        await super()._manage()
+
+    @override
+    async def _rename(self) -> None:
+        """First make the catalogue large, so that the renaming needs a job."""
+        for item in EXTRA_ITEMS[:2]:
+            await self._write("put_item", item=item, name=item, price=100, stock=9)
+        await super()._rename()
+
+    @override
+    async def _edit_item(self) -> None:
+        """Also restore the classes and surcharges, which other staff keep removing."""
+        await super()._edit_item()
+        for item in self.scope.items:
+            name = self.random.choice(offers.SHIPPING_CLASSES)
+            await self._write("change_item", item=item, shipping_class=name)
+        await self._change_settings()
+
+    @override
+    async def _change_welcome_code(self) -> None:
+        """Also restrict the other codes to half of the items."""
+        await super()._change_welcome_code()
+        for code, terms in CODES.items():
+            items = self.random.sample(self.scope.items, 2)
+            await self._write("put_discount", code=code, **terms, items=items)
+
+
+def test_leaders_crash_and_clocks_jump(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(workload, "Marketer", EagerMarketer)
     assert_reached(
         *ORDERS,
         "crash leader",
@@ -38,7 +78,8 @@ def test_leaders_crash_and_clocks_jump() -> None:
         "a variant inherited a category",
         "a prior price during a merge",
         "a renaming was merging",
-        **CRASHES_AND_JUMPS,
+        seeds_min=3,
+        **{**CRASHES_AND_JUMPS, "pause_seconds": 1.5},
     )
 
 
