@@ -80,6 +80,7 @@ def test_the_shop_refuses_no_operation(engine, request, tmp_path):
     server = request.getfixturevalue("server") if engine == "postgresql" else None
 
     with filled_shop(tmp_path / "sweep", 200, server) as shop:
-        results = dict(sweep(shop, list_operations()))
+        # Further probes would cost more than the operations, and only refine figures.
+        results = dict(sweep(shop, list_operations(), probes_max=1))
 
     assert {name: each.problem for name, each in results.items() if each.problem} == {}

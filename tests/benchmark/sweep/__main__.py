@@ -5,6 +5,7 @@ one item for every four orders. The exit status is 1 if an operation was refused
 """
 
 import argparse
+import math
 import re
 import sys
 from collections.abc import Iterable, Iterator
@@ -21,10 +22,12 @@ from tests.benchmark.sweep.shop import Shop, filled_shop
 from tests.postgres import server as postgresql
 
 
-def sweep(shop: Shop, operations: Iterable[Operation]) -> Iterator[tuple[str, Result]]:
+def sweep(
+    shop: Shop, operations: Iterable[Operation], probes_max: float = math.inf
+) -> Iterator[tuple[str, Result]]:
     """Measure the operations that are not skipped, and print each result at once."""
     skipped = list_skipped(bool(shop.cluster.engine), shop.orders)
-    with Meter(shop) as meter:
+    with Meter(shop, probes_max) as meter:
         for operation in operations:
             title = f"{shop.orders:,} orders; {operation.name}"
             if reason := skipped.get(operation.name):

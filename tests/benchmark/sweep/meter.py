@@ -1,5 +1,6 @@
 """Measures an operation's processor time, while a shopper keeps asking the shop."""
 
+import math
 import resource
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -54,10 +55,16 @@ def _describe(error: BaseException) -> str:
 
 
 class Meter:
-    """Measures operations in one shop. The cost of its own probes is subtracted."""
+    """Measures operations in one shop. The cost of its own probes is subtracted.
 
-    def __init__(self, shop: Shop) -> None:
+    :param probes_max: The most probes in one operation, after which the shopper only
+        pauses. With a limit, the longest wait can be missed.
+    """
+
+    def __init__(self, shop: Shop, probes_max: float = math.inf) -> None:
         self._shop = shop
+        self._probes_max = probes_max
+        self._probes_left = math.inf
         self._probes = 0
         self._seconds_per_probe = 0.0
         self._longest_wait = 0.0
@@ -83,6 +90,7 @@ class Meter:
             self._probe()
             costs.append(self._used_seconds() - before)
         self._seconds_per_probe = sorted(costs)[len(costs) // 2]
+        self._probes_left = self._probes_max
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -96,6 +104,7 @@ class Meter:
             return Result(problem=f"not prepared, {_describe(error)}")
         self._probe_until_idle()
         before, self._longest_wait = self._used_seconds(), 0
+        self._probes_left = self._probes_max
         began, ends = time.perf_counter(), []
         running = self._pool.submit(step)
         running.add_done_callback(lambda _: ends.append(time.perf_counter()))
@@ -114,8 +123,10 @@ class Meter:
         self._web.getresponse().read()
 
     def _probe(self) -> None:
-        self._longest_wait = max(self._longest_wait, *map(timed, self._requests))
-        self._probes += 1
+        if self._probes_left:
+            self._longest_wait = max(self._longest_wait, *map(timed, self._requests))
+            self._probes += 1
+            self._probes_left -= 1
         time.sleep(PAUSE_SECONDS)
 
     def _probe_until_idle(self) -> bool:
