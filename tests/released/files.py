@@ -9,6 +9,7 @@ import json
 import socket
 import sys
 import tarfile
+import time
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -18,7 +19,7 @@ from typing import Any, Final
 from tests.released import clock
 from tests.released.comparison import has_only_new_names
 from tests.system.clusters import ProcessCluster
-from tests.system.conditions import eventually
+from tests.system.conditions import POLL_SECONDS_MAX, eventually
 from tests.system.customers import TRANSIENT
 from tests.system.line_clients import LineClient, NoResponse
 
@@ -26,7 +27,7 @@ ARCHIVE: Final = Path(__file__).with_name("files-0.1.0.tar.xz")
 RECORDING_FILE: Final = "told.json"
 
 LOCK_PORT, *PORTS = range(19_500, 19_515)
-"""Fixed ports, because the files record their members' addresses. They lie below the
+"""Fixed ports, because the files record their members' addresses. They lie outside the
 range that other tests use. The first port serves as a lock on the others.
 """
 
@@ -82,7 +83,9 @@ def reserved_ports(lock_port: int = LOCK_PORT) -> Iterator[None]:
                 return False
             return True
 
-        eventually(is_ours, f"port {lock_port} is free")
+        # There is no timeout, because several long tests may be ahead of this one.
+        while not is_ours():
+            time.sleep(POLL_SECONDS_MAX)
         yield
 
 

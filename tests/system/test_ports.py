@@ -14,6 +14,8 @@ from tests.released.stored import releases, shop
 from tests.system import clusters
 from tests.system.clusters import PORTS, free_ports
 
+ROOT = Path(__file__).parents[2]
+
 TAKER = """
 import sys
 from pathlib import Path
@@ -30,13 +32,24 @@ with machines.connected(1) as network:
 whose sockets no other process can see.
 """
 
+WAITER = """
+import sys
+from tests.released.files import reserved_ports
+from tests.system import conditions
+
+conditions.CONDITION_SECONDS_MAX = 0
+print("waiting", flush=True)
+with reserved_ports(int(sys.argv[1])):
+    print("locked")
+"""
+
 
 @contextmanager
 def taker(locks: Path, ports: list[int]) -> Iterator[subprocess.Popen[str]]:
     """Run a process that tries these ports in this order, and binds none of them."""
     with subprocess.Popen(
         [sys.executable, "-c", TAKER, locks, *map(str, ports)],
-        cwd=Path(__file__).parents[2],
+        cwd=ROOT,
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
@@ -86,6 +99,24 @@ def test_port_of_another_program_is_left_out(monkeypatch: pytest.MonkeyPatch) ->
         assert free_ports(1) == [unbound]
         with pytest.raises(AssertionError, match="used up their ports"):
             free_ports(1)
+
+
+def test_process_waits_for_fixed_ports_without_a_timeout() -> None:
+    (port,) = free_ports(1)
+    command = [sys.executable, "-c", WAITER, str(port)]
+    with ExitStack() as lock:
+        lock.enter_context(files.reserved_ports(port))
+        with (
+            subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE) as waiter,
+            lock,
+        ):
+            assert waiter.stdout.readline() == b"waiting\n"
+            with pytest.raises(subprocess.TimeoutExpired):
+                waiter.wait(0.5)
+
+            lock.close()
+
+            assert waiter.stdout.readline() == b"locked\n"
 
 
 def test_fixed_ports_are_left_out() -> None:
