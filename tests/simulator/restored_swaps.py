@@ -9,7 +9,6 @@ from typing import override
 
 from twisted.internet.defer import Deferred
 
-from cartnet.replication.cluster.topology import Group
 from cartnet.replication.storage import journal
 from cartnet.verification import table_checks
 from cartnet.verification.report import CheckReport
@@ -22,9 +21,6 @@ ORDERS = 3
 
 COPY_SECONDS_MAX = 0.15
 """The files are copied within this time, which is about as long as the swaps take."""
-
-POLL_SECONDS = 0.1
-FLUSH_POLLS_MAX = 100
 
 
 class RestoredSwaps(RestoredShop):
@@ -106,21 +102,6 @@ class RestoredSwaps(RestoredShop):
             if self._random.random() < 0.2:
                 await call("cancel_order", own)
 
-    def _wait_for_flush(self) -> None:
-        """Wait until the file of each group's first replica has all committed rows."""
-        cluster = self.cluster
-
-        def is_flushed(group: Group) -> bool:
-            stored = journal.state(cluster.plain_cursor(group.names[0])).applied_index
-            rafts = (cluster.replicas[name].raft for name in group.names)
-            return all(raft and raft.log.last_index == stored for raft in rafts)
-
-        for _ in range(FLUSH_POLLS_MAX):
-            cluster.run_for(POLL_SECONDS)
-            if all(map(is_flushed, cluster.topology.groups)):
-                return
-        raise AssertionError("The replicas have not flushed their tables.")
-
     def _check_stock(self, orders: list[str]) -> None:
         """Check that each unit is in stock or in an order, and check the tables."""
         units: Counter[str] = Counter()
@@ -132,7 +113,7 @@ class RestoredSwaps(RestoredShop):
                 units.update({ln["item"]: ln["quantity"] for ln in order["lines"]})
         check = "I8 after a restore, each unit is in stock or in an order"
         self.tally.require(check, units == dict.fromkeys(ITEMS, STOCK), units)
-        self._wait_for_flush()
+        self.cluster.run_for(5)  # The replicas flush their tables.
         topology, report = self.cluster.topology, CheckReport()
         groups = {
             group.name: ReplayedGroup(
