@@ -16,8 +16,9 @@ The killed shops of 0.2.0 to 0.4.0 come from the commits ``f4e53ea``, ``df7f2ca`
 
 To archive the latest release, add it to ``releases.py``, give it a ``version_N.py``,
 and run ``python -m tests.released.stored``. That writes both archives, and extends
-``changed_rows.json``. Never write an archive again to make a test pass. The modules
-are::
+``changed_rows.json``. It needs the source archive of the release before, which creates
+the empty replicas (since 0.14.0), so that they belong to an upgraded shop. Never write
+an archive again to make a test pass. The modules are::
 
     releases.py    the archived releases, and their format versions
     shop.py        the shop's configuration, its processes and its clock
@@ -30,6 +31,7 @@ are::
     version_12.py  further actions, which use those of format version 12
     version_13.py  further actions, which use those of format version 13
     version_14.py  further actions, which use those of format version 14
+    version_15.py  further actions, which use those of format version 15
     record.py      the recorded requests and responses
     rows.py        the rows of the replica files, and those that reopening changes
     killed.py      the killed shop's configuration, files and acknowledged orders

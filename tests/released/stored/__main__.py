@@ -11,15 +11,16 @@ from tests.postgres import server as postgresql
 from tests.released import LATEST, extract
 from tests.released.stored.killer import write_killed
 from tests.released.stored.record import Record, install
-from tests.released.stored.releases import archive_path, write_archive
+from tests.released.stored.releases import FORMATS, archive_path, write_archive
 from tests.released.stored.rows import record_changes, rows_in
 from tests.released.stored.shop import Shop, patched, shop_in
 from tests.released.stored.version_13 import REQUEST_FLAG
 from tests.released.stored.version_14 import LINK_RECIPIENT, TOKEN_FILE
-from tests.released.stored.version_14 import Version14 as LatestHistory
+from tests.released.stored.version_15 import Version15 as LatestHistory
 from tests.system.backups.offsite_shop import wait_until_uploaded
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
+from tests.system.line_clients import LineClient
 
 DAYS_AGO: Final = 15
 """The shop's age, enough for payments to be overdue and failing webhooks stopped."""
@@ -80,6 +81,19 @@ stripe.STRIPE_REPLAY_SECONDS = alerts.CHECK_SECONDS = tally.FLUSH_SECONDS = 1
 """
 """A patch that reads Stripe's events, seeks problems and saves visits every second."""
 
+UNLISTED: Final = """
+from cartnet.shop.orders.steps.runner import StepRunner
+
+find_ready = StepRunner._find_ready
+
+async def find_others(self, context):
+    steps = await find_ready(self, context)
+    return [step for step in steps if "list_addition" not in step.action]
+
+StepRunner._find_ready = find_others
+"""
+"""A patch that leaves the steps by which orders list their additions' successors."""
+
 UNFINISHED: Final = """
 from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.base.errors import ApiError
@@ -96,6 +110,35 @@ Coordinator._allocate = take
 """A patch that keeps every checkout from finishing. A checkout with an expected total
 loses the inventory's decision, and any other never reaches the inventory.
 """
+
+WHILE_SELLING: Final = (UNMERGED, UNSENT, UNASKED, LINKED, HURRIED, UNLISTED)
+
+
+def create_with_older_release(shop: Shop) -> None:
+    """Create the empty groups with the release before the latest, and upgrade them.
+
+    Some tables and columns are used only in a shop that has been upgraded.
+    """
+    cluster = shop.cluster
+    shop.set_clock(shop.now() - DAYS_AGO * 86_400)
+    for release in list(FORMATS)[-2:]:
+        shop.use_release(release)
+        shop.start()
+        cluster.wait_until_serving()
+        if release == LATEST:
+            wait_for_format(shop)
+        cluster.stop()
+    shutil.rmtree(cluster.folder / "db" / f"before-{LATEST}")
+    shop.set_clock(shop.now() + DAYS_AGO * 86_400)
+
+
+def wait_for_format(shop: Shop) -> None:
+    def is_upgraded(address: str) -> bool:
+        with LineClient(address) as line:
+            return bool(line.call("status").get("version") == shop.format)
+
+    addresses = shop.cluster.addresses.values()
+    eventually(lambda: all(map(is_upgraded, addresses)), "the groups are upgraded")
 
 
 def open_shop(shop: Shop) -> LatestHistory:
@@ -144,6 +187,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     """Write the folder ``replicas`` and both backups; return the backups' record."""
     cluster = shop.cluster
     shop.set_members(without="s1r3")
+    create_with_older_release(shop)
     history = open_shop(shop)
     shop.start()
     history.leave_to_review()
@@ -152,7 +196,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     bucket = kept / "offsite" / "bucket"
     bucket.mkdir(parents=True)
     with shop.using_bucket(bucket), shop.answering_at_its_url():
-        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, LINKED, HURRIED))
+        shop.start(wrapper=patched(*WHILE_SELLING))
         lose_file(cluster, "it1")
         # it2 keeps its write-ahead log, and will need a snapshot.
         cluster.admin_command("kill it2")
@@ -165,7 +209,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
         history.leave_loose_ends()
         wait_until_uploaded(cluster)
     (kept / "backup").mkdir()
-    shop.tool("backup", "--with-credentials", str(kept / "backup" / "shop.backup"))
+    shop.tool("backup", str(kept / "backup" / "shop.backup"))
     backed_up = copy.deepcopy(history.record)
     backed_up.stopped_at = shop.now()
     # A backup has no sessions, so the guest cannot make requests after a restore.
@@ -175,7 +219,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     cluster.stop()
 
     alive = [f"--replica={name}" for name in cluster.addresses if name != "it2"]
-    shop.start(*alive, wrapper=patched(UNMERGED, UNSENT, UNFINISHED))
+    shop.start(*alive, wrapper=patched(UNMERGED, UNSENT, UNLISTED, UNFINISHED))
     history.begin_checkouts()
     cluster.stop()
     keep(shop, history, kept / "replicas")
@@ -186,7 +230,7 @@ def write_postgresql(shop: Shop, kept: Path) -> None:
     """Write the folder ``postgresql``."""
     history = open_shop(shop)
     with shop.answering_at_its_url():
-        shop.start(wrapper=patched(UNMERGED, UNSENT, UNASKED, LINKED, HURRIED))
+        shop.start(wrapper=patched(*WHILE_SELLING))
     history.sell()
     history.use_features()
     history.leave_loose_ends()

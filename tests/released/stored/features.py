@@ -136,16 +136,19 @@ class Features(History):
         wait_for_refund("due")
         self._call(user, "start_payment", order=self._order(user, "at Stripe", **terms))
 
-    def _import(self) -> None:
-        """Commit an import job, in a shop that does not merge it."""
-        self.record.import_job = batch = "spring"
+    def _list_imported_items(self) -> list[dict[str, Any]]:
         lamp = {"item": "lamp", "name": "Lamp", "price": 9900, "stock": 4}
         lamp["handle"] = "old-lamp"
-        items = [
+        return [
             {**lamp, "options": {"Colour": "Red"}, "category": "Home > Light"},
             {"item": "shirt-m", "price": 1400, "track_stock": False},
             {"item": "B", "requires_shipping": False, "stock": 7},
         ]
+
+    def _import(self) -> None:
+        """Commit an import job, in a shop that does not merge it."""
+        self.record.import_job = batch = "spring"
+        items = self._list_imported_items()
         self._call("clerk", "begin_import", batch=batch, total=len(items))
         self._call("clerk", "add_import_items", batch=batch, part=0, items=items)
         status = self._call("clerk", "commit_import", batch=batch, count=len(items))

@@ -143,7 +143,8 @@ class History:
                 "note": "By post",
             }
             self._call(clerk, "mark_order", order=order, **parcel)
-        self._call(clerk, "cancel_order", order=self.record.orders["returned"])
+        returned = self.record.orders["returned"]
+        self._call(clerk, "cancel_order", order=returned, returned=True)
         self._call(bob, "cancel_order", order=self._order(bob, "cancelled"))
         due = self._order(coco, "refund due", paid=True)
         self._call(clerk, "cancel_order", order=due, restock=False, reason="Broken")
@@ -178,14 +179,14 @@ class History:
 
         The one on s2 is refused, so that the order of events is always the same.
         """
-        terms = self.record.terms
-        for shard, args in (("s1", terms), ("s2", {**terms, "expected_total": 1})):
+        for shard, more in (("s1", {}), ("s2", {"expected_total": 1})):
             user = next(
                 user
                 for user in reversed(self.record.passwords)
                 if self._shards.get(user) == shard
             )
             self._fill_cart(user, "tea")
+            args = {**self._choose_pending_terms(user), **more}
             session = self.record.sessions[user]
             with LineClient(self._shop.cluster.balancers[0]) as line:
                 line.request("checkout", args, session=session, key="cut off")
@@ -196,6 +197,10 @@ class History:
             self._repeatable.insert(0, question)
         assert all(self.record.pending)
         self.record.events += 1
+
+    def _choose_pending_terms(self, user: str) -> dict[str, Any]:
+        """Return the arguments of a user's checkout that is to be cut off."""
+        return self.record.terms
 
     def questions(self) -> list[dict[str, Any]]:
         """Return requests that change nothing and together read the whole shop."""

@@ -154,6 +154,8 @@ class Record(msgspec.Struct):
             status = partial(self.call, shop, "operator", "get_import")
             eventually(lambda: status()["state"] == "done", "the import job is merged")
             eventually(partial(self._is_indexed, shop), "the search index is current")
+        if "successor of an addition" in self.orders:
+            eventually(partial(self._has_followed, shop), "the stored step is applied")
         answers = [self._answer(shop, question) for question in self.questions]
         return [self._stable(without_volatile(response)) for response in answers]
 
@@ -172,6 +174,12 @@ class Record(msgspec.Struct):
         documents = call("get_order").get("documents", ())
         return len(call("list_undelivered_mail")["mails"]) == 1 + len(documents)
 
+    def _has_followed(self, shop: Shop) -> bool:
+        """Return whether an order lists the successor of its addition."""
+        order = self.call(shop, "operator", "get_order", order=self.orders["followed"])
+        partners = [each.get("order") for each in order.get("shipping_holds", ())]
+        return self.orders["successor of an addition"] in partners
+
     def _is_indexed(self, shop: Shop) -> bool:
         found = shop.send({"call": "find_items", "args": {"text": "lamp"}})
         return bool(found.get("ok", {}).get("items"))
@@ -184,11 +192,12 @@ class Record(msgspec.Struct):
         :param restored: ignore the random prefix that each restore gives to cursors.
         """
         both = [self.current_answers(shop), self._stable(self.answers)]
-        if not shop.runs_release and "test payment" in self.orders:
+        is_before_15 = not shop.runs_release and shop.format < 15
+        if is_before_15 and "test payment" in self.orders:
             _deduct_test_payment(self.questions, both[1], self.orders["test payment"])
-        if not shop.runs_release:
+        if is_before_15:
             _remove_exported_holds(self.questions, both[1])
-        if not shop.runs_release and "matched by reference" in self.orders:
+        if is_before_15 and "matched by reference" in self.orders:
             _settle_match(self.questions, both[1], self.orders["matched by reference"])
         if restored:
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
@@ -204,7 +213,7 @@ class Record(msgspec.Struct):
             both = json.loads(re.sub(_CONTACT_TAKEN, r"\1", json.dumps(both)))
         migration = Migration(self.orders, self.answers)
         for question, today, released in zip(self.questions, *both, strict=True):
-            if shop.has_migrated():
+            if shop.has_migrated() and is_before_15:
                 released = migration.change_response(question, released, today)
             if not shop.runs_release:
                 is_export = question["call"] == "export_guest"

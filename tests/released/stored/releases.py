@@ -20,6 +20,7 @@ FORMATS: Final = {
     "0.11.0": 12,
     "0.12.0": 13,
     "0.13.0": 14,
+    "0.14.0": 15,
 }
 """The format version of each release, oldest first."""
 

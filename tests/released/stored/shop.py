@@ -265,10 +265,10 @@ class Shop:
         with self.using_bucket(folder / "bucket"):
             self.tool("restore", f"file://{folder}/bucket")
 
-    def use_release(self) -> None:
-        """Run the release from now on, instead of today's version."""
+    def use_release(self, release: str | None = None) -> None:
+        """Run a release from now on. The default is the one that stored the shop."""
         self.runs_release = True
-        self.cluster.environment = {"PYTHONPATH": str(source(self.release))}
+        self.cluster.environment = {"PYTHONPATH": str(source(release or self.release))}
 
     def now(self) -> int:
         """Return the shop's Unix time."""

@@ -12,6 +12,7 @@ from cartnet.ops.backups.upgrade_copy import COPY_NAME
 from cartnet.shop.notifications.mails import notice_mail
 from tests.postgres.server import Server
 from tests.released import LATEST, extract
+from tests.released.logs.coverage import list_new_columns
 from tests.released.stored.features import ONE_TEA
 from tests.released.stored.migration import Migration
 from tests.released.stored.record import Record, install
@@ -41,6 +42,15 @@ from tests.released.stored.version_13 import (
     is_announced_as_held,
 )
 from tests.released.stored.version_14 import LINK_RECIPIENT, SURCHARGE, UNSUBSCRIBED
+from tests.released.stored.version_15 import (
+    CARELESS,
+    DELIVERY,
+    GRINDS,
+    KEEPER,
+    MOVER,
+    RETURNED_CODE,
+    SALE_PRICE,
+)
 from tests.system.clusters import free_ports
 from tests.system.conditions import eventually
 from tests.system.webhooks import ScriptedWebhook
@@ -59,6 +69,15 @@ CHANGED_BY_OPENING = {"machine", "sessions", "receivers", "finished_orders"}
 FILLED_BY_OPENING = {"refunds": ["failure"], "tokens": ["used_at", "refusals"]}
 """Empty columns that today's code may fill: it records why a refund is not sent yet,
 and when an API token was last used, with an empty list of refusals.
+"""
+
+UNUSED_COLUMNS = {
+    "settings.awaits_opening",
+    "settings.lost_payment",
+    "settings.withdrawal_holds",
+}
+"""The latest release's columns that keep their defaults in a shop that is open and has
+holds for withdrawals. The recorded logs use them.
 """
 
 
@@ -92,6 +111,23 @@ def test_archive_fills_every_table(release: str, stored: Path) -> None:
     # The shop of 0.3.0 has no webhook or mail server, whose progress this table keeps.
     unused = {"receivers"} if release == "0.3.0" else set()
     assert {table for _, table in rows} - filled == unused
+
+
+@pytest.mark.parametrize("release", [LATEST])
+def test_latest_archive_uses_every_new_column(stored: Path) -> None:
+    rows = rows_in(stored / "replicas" / "db")
+    unused = {
+        f"{table}.{column.name}"
+        for kind in ("balancer", "shard", "inventory")
+        for table, column in list_new_columns(kind)
+        if all(
+            row[column.name] == column.default
+            for (_, name), found in rows.items()
+            if name == table
+            for row in found
+        )
+    }
+    assert unused == UNUSED_COLUMNS
 
 
 @LATEST_IS_STANDARD
@@ -169,7 +205,9 @@ def test_replica_files_keep_their_rows(
     migration = Migration(record.orders, record.answers)
     # Rows that opening changes have times and log indexes that differ from run to run.
     for place, untouched in lasting_rows(release, before).items():
-        migration.change_rows(place[1], untouched, before.get((place[0], "orders"), []))
+        if shop.format < 15:
+            orders = before.get((place[0], "orders"), [])
+            migration.change_rows(place[1], untouched, orders)
         if place[1] not in CHANGED_BY_OPENING:
             today = [row.items() for row in opened[place]]
             for row in untouched:
@@ -325,6 +363,9 @@ def finish_orders(shop: Shop, record: Record) -> None:
         continue_order_changes(shop, record)
         continue_shipping_classes(shop, record)
         use_unsubscribe_link(shop, record)
+    if shop.format >= 15:
+        continue_catalogue(shop, record)
+        continue_accounts(shop, record)
     if shop.format >= 13:
         use_trial_link(shop, record)
 
@@ -619,6 +660,36 @@ def use_unsubscribe_link(shop: Shop, record: Record) -> None:
     eventually(lambda: "marketing_consent" not in get_order(), "the consent is void")
     listed = {each["email"] for each in call("list_unsubscribes")["unsubscribes"]}
     assert listed == {*UNSUBSCRIBED, LINK_RECIPIENT}
+
+
+def continue_catalogue(shop: Shop, record: Record) -> None:
+    """Repeat a stored delivery, and buy a choice and a sale with a returned code."""
+    call = partial(record.call, shop, "operator")
+    stock = call("get_item", item="coffee")["stock"]
+    call("add_delivery", **DELIVERY)
+    again = {"as": "operator", "call": "add_delivery"}
+    refused = record.send(shop, {**again, "args": {**DELIVERY, "batch": "another"}})
+    assert refused["error"]["details"]["reason"] == "already_added"
+    assert call("get_item", item="coffee")["stock"] == stock
+
+    record.call(shop, KEEPER, "add_to_cart", item="coffee", quantity=1, text=GRINDS[0])
+    record.call(shop, KEEPER, "add_to_cart", item="kettle", quantity=1)
+    terms = {**record.terms, "discount_code": RETURNED_CODE}
+    order = record.call(shop, KEEPER, "checkout", **terms)
+    assert order["lines"][1]["price"] == SALE_PRICE
+
+
+def continue_accounts(shop: Shop, record: Record) -> None:
+    """Check a kept order, a debt on invoice, and the flag of a common password."""
+    call = partial(record.call, shop, "operator")
+    kept = record.call(shop, KEEPER, "list_orders")["orders"]
+    assert record.orders["kept"] in [order["id"] for order in kept]
+
+    shipped = call("ship_order", order=record.orders["to be invoiced"])
+    assert shipped["due_at"] > shop.now() + 29 * 86_400
+    deletion = {"as": "operator", "call": "delete_account", "args": {"user": MOVER}}
+    assert record.send(shop, deletion)["error"]["code"] == "conflict"
+    assert record.call(shop, CARELESS, "get_account")["common_password"]
 
 
 def use_trial_link(shop: Shop, record: Record) -> None:

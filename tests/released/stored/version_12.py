@@ -82,7 +82,7 @@ class Version12(Version11):
         units = {"returned": ONE_TEA, "lines": ONE_TEA}
         quote = self._call("provider", "quote_exchange", order=order, **units)
         free = self._enter(state, **quote["arguments"])
-        self._call("clerk", "cancel_order", order=order)
+        self._call("clerk", "cancel_order", order=order, returned=True)
         self._wait_for(state, lambda order: order.get("exchange_problem"))
         return str(free["id"])
 
