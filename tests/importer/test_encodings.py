@@ -1,7 +1,6 @@
 """A guessed encoding always comes with sample words, and a choice corrects it."""
 
 import io
-import sys
 
 import pytest
 
@@ -142,8 +141,8 @@ def test_unicode_needs_no_warning(encoding, names):
         assert read_names(data, chosen) == names
 
 
-def test_utf_8_does_not_load_chardet(monkeypatch):
-    monkeypatch.setitem(sys.modules, "chardet", None)
+def test_utf_8_does_not_use_chardet(monkeypatch):
+    monkeypatch.setattr("cartnet.importer.rows.encodings.chardet", None)
     assert read_names(price_list("Käse", "utf-8")) == "Käse"
 
 

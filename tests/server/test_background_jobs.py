@@ -9,6 +9,7 @@ from twisted.internet.testing import MemoryReactorClock
 from cartnet.config.configuration import Configuration
 from cartnet.config.notifications import Mail
 from cartnet.config.shop import ShopConfig
+from cartnet.server import background_jobs
 from cartnet.server.background_jobs import make_job_context, make_leader_jobs
 from cartnet.shop.jobs.base import Job
 from cartnet.shop.notifications.subscribers import NotificationJob
@@ -77,7 +78,7 @@ def test_only_a_real_shop_starts_the_outside_jobs(monkeypatch, is_rehearsal, exp
 
 def test_a_stored_webhook_starts_the_alerts(monkeypatch):
     alerts, shop = Mock(), Bookshop()
-    monkeypatch.setattr("cartnet.server.alerts.make_alert_job", lambda *_: alerts)
+    monkeypatch.setattr(background_jobs, "make_alert_job", lambda *_: alerts)
     shop.environment.outside.decide(is_rehearsal=False)
     context = make_job_context(
         Configuration(shop.topology),

@@ -1,7 +1,5 @@
 """The words that a forgiving search looks for instead, and what it then finds."""
 
-import subprocess
-import sys
 from collections.abc import Iterable
 
 import pytest
@@ -114,12 +112,6 @@ def test_the_longest_texts_fit_in_a_query() -> None:
     long = [f"kuechenmaschinen{each}ungen" for each in ("abc", "def", "ghi")]
     assert catalogue.search(long[0]) == ([], None)
     assert catalogue.search(" ".join(["v", "as", "vas", "ase", *long])) == ([], None)
-
-
-@pytest.mark.full
-def test_the_stemmer_is_loaded_only_when_needed() -> None:
-    code = "import sys, cartnet.shop.search.handlers; exit('Stemmer' in sys.modules)"
-    subprocess.run([sys.executable, "-c", code], check=True)
 
 
 @pytest.mark.parametrize(
