@@ -1,13 +1,18 @@
 """Tests that the simulator's checks really inspect the replicas of an old release."""
 
 from dataclasses import replace
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 
 from cartnet.base import versions
 from cartnet.tools.main import main
-from cartnet.verification.simulator.release import UnsupportedRelease, load
+from cartnet.verification.simulator.release import (
+    UnsupportedRelease,
+    load,
+    register_package,
+)
 from cartnet.verification.simulator.run import Simulation
 from tests.released import LATEST, source
 from tests.simulator.profiles import DEFAULTS
@@ -59,3 +64,22 @@ def test_only_the_previous_release_is_accepted(
 
     assert status == 2
     assert f"Use the source of cartnet {LATEST}." in capsys.readouterr().err
+
+
+def test_lazy_imports_of_a_release_stay_in_that_release(tmp_path: Path) -> None:
+    files = {
+        "__init__.py": "",
+        "base/__init__.py": "",
+        "base/versions.py": "NEWEST = 'theirs'",
+        "user.py": (
+            "lazy from cartnet.base import versions\n"
+            "lazy from cartnet.base.versions import NEWEST\n"
+        ),
+    }
+    (tmp_path / "cartnet" / "base").mkdir(parents=True)
+    for name, text in files.items():
+        (tmp_path / "cartnet" / name).write_text(text)
+
+    user = import_module(f"{register_package(tmp_path)}.user")
+
+    assert (user.NEWEST, user.versions.NEWEST) == ("theirs", "theirs")

@@ -8,8 +8,8 @@ environment as this release.
 
 import builtins
 import sys
-from collections.abc import Mapping, Sequence
-from functools import cache
+from collections.abc import Sequence
+from functools import cache, partial
 from importlib import import_module
 from importlib.abc import MetaPathFinder
 from importlib.machinery import ModuleSpec, SourceFileLoader
@@ -87,7 +87,10 @@ class _Finder(MetaPathFinder):
     def __init__(self, package: str, folder: Path) -> None:
         self._package = package
         self._folder = folder
-        self._builtins = {**vars(builtins), "__import__": self._import}
+        self._builtins = vars(builtins) | {
+            "__import__": self._import,
+            "__lazy_import__": self._import_lazily,
+        }
 
     @override
     def find_spec(
@@ -111,19 +114,18 @@ class _Finder(MetaPathFinder):
         # The stubs still demand load_module, which Python has removed.
         return spec_from_file_location(fullname, file, loader=loader)  # type: ignore[arg-type]
 
-    def _import(
-        self,
-        name: str,
-        namespace: Mapping[str, object] | None = None,
-        local: Mapping[str, object] | None = None,
-        names: Sequence[str] = (),
-        level: int = 0,
-    ) -> ModuleType:
-        """Implement ``import`` so that ``cartnet`` refers to the previous release."""
+    def _import(self, name: str, *arguments: Any) -> ModuleType:
+        return __import__(self._redirect(name), *arguments)
+
+    def _import_lazily(self, name: str, *arguments: Any) -> object:
+        call = partial(builtins.__lazy_import__, self._redirect(name), *arguments)
+        # Python allows this call only at the top level of a module.
+        return eval("call()", {"call": call})  # noqa: S307
+
+    def _redirect(self, name: str) -> str:
+        """Return a module's name, with ``cartnet`` meaning the previous release."""
         package, dot, rest = name.partition(".")
-        if package == PACKAGE:
-            name = self._package + dot + rest
-        return __import__(name, namespace, local, names, level)
+        return self._package + dot + rest if package == PACKAGE else name
 
 
 class _Loader(SourceFileLoader):
