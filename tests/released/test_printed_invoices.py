@@ -3,8 +3,7 @@
 ``printed-0.6.0.tar.xz`` has a German shop of that release on each engine. Its orders
 are in every state that decides their documents, and its date differed from that in UTC.
 ``printed.json`` has the figures that the release's script printed for each order in a
-browser, and a checkout with a Spanish address. ``labels.json`` has addresses in every
-country, with the release's labels.
+browser, and a checkout with a Spanish address.
 """
 
 import json
@@ -17,11 +16,8 @@ from pathlib import Path
 from typing import Any, override
 from uuid import uuid4
 
-import msgspec
 import pytest
 
-from cartnet.shop.addresses import countries
-from cartnet.shop.addresses.model import PostalAddress
 from tests.released import clock, extract
 from tests.released.stored.shop import set_database_clock
 from tests.system.bookkeeping import OPERATOR, PASSWORD, Bookkeeper
@@ -111,26 +107,16 @@ def test_printed_documents_are_kept(shop: Bookkeeper, record: Any) -> None:
     assert shop.sell()["number"] == "R-101"
 
 
-def test_retried_checkout(shop: Bookkeeper, record: Any) -> None:
+def test_retried_checkout_places_no_second_order(shop: Bookkeeper, record: Any) -> None:
     """The stored idempotency key covers the label, which is printed otherwise today."""
     checkout = record["checkout"]
     args, fields = checkout["args"], {k: checkout[k] for k in ("session", "key")}
+    before = shop.staff("find_orders")["orders"]
 
-    order = shop.call("checkout", args, **fields)
-
-    assert order["id"] == checkout["order"]
-    assert "Getafe M\n" in order["contact"]["address"]
-    elsewhere = {**args, "address": {**args["address"], "line1": "Other"}}
     with pytest.raises(ErrorResponse, match="This key was used before"):
-        shop.call("checkout", elsewhere, **fields)
+        shop.call("checkout", args, **fields)
+
+    assert shop.staff("find_orders")["orders"] == before
+    order = shop.staff("get_order", order=checkout["order"])
+    assert "Getafe M\n" in order["contact"]["address"]
     assert "Getafe Madrid\n" in shop.buy(**args)["contact"]["address"]
-
-
-def test_legacy_labels_are_those_of_the_release(tmp_path: Path) -> None:
-    extract(ARCHIVE, tmp_path)
-    labels = json.loads((tmp_path / "labels.json").read_text("utf-8"))
-
-    assert labels
-    for fields, label in labels:
-        address = msgspec.convert(fields, PostalAddress)
-        assert countries.format_address(address, is_legacy=True) == label

@@ -76,8 +76,7 @@ class ChangeItem(_ItemCommand, frozen=True, tag="change_item"):
     optional_key_fields = _OPTIONAL_FIELDS
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.CATALOGUE, Lock.ITEM)
 
-    # The previous release needs these in the log even if null, so they have no
-    # defaults.
+    # The log's format has these even if they are null, so they have no defaults.
     name: str | None
     price: int | None
     stock: int | None

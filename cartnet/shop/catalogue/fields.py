@@ -188,7 +188,7 @@ def _updated_text_field(field: TextField, before: ItemRow) -> str:
     choices = field.choices
     if choices is msgspec.UNSET and before.text_field:
         choices = _decode_text_field(before.text_field).choices
-    # An empty list is not stored, because the previous release could not decode it.
+    # An empty list is not stored, so that old logs replay to the same bytes.
     field = msgspec.structs.replace(field, choices=choices or msgspec.UNSET)
     return _encode(field).decode()
 

@@ -41,7 +41,7 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     :ivar source: The ``Source`` from which the customer came, as JSON. It is not stored
         with the idempotency key, because a retry may follow another arrival.
     :ivar expected_delivery: The digest of the delivery details that the customer saw.
-        It is not stored with the key either, because older processes drop it.
+        It is not stored with the key either, so a retry may omit it.
     """
 
     call = "checkout"

@@ -2,7 +2,6 @@
 
 import { OPERATOR } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
-import { readStored } from "../../lib/storage.js";
 import { sleep } from "../../lib/store.js";
 import { isGuest } from "../orders/order_labels.js";
 
@@ -14,9 +13,7 @@ export class StaffAccount {
     this.user = user;
     this.rights = rights;
     this.needsSecondFactor = withheld.length > 0 && !isCommon;
-    const isStaff = this.isOperator || rights.length > 0 || withheld.length > 0;
-    // The server does not know about a login from before its upgrade, but the browser does.
-    this.needsNewPassword = isCommon || (isStaff && readStored("commonPassword", false));
+    this.needsNewPassword = isCommon;
   }
 
   get isOperator() {
