@@ -15,6 +15,13 @@ from cartnet.shop.accounts.handlers import MailLink
 from cartnet.shop.accounts.password_file import PasswordFile
 from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.api.leader_tasks import LeaderTask
+from cartnet.shop.assembly.directory_handlers import (
+    DirectoryHandlers,
+    local_locator,
+)
+from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
+from cartnet.shop.assembly.router import Router
+from cartnet.shop.assembly.shard_handlers import ShardHandlers
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.checkout.failures import CheckoutFailures
 from cartnet.shop.notifications.sending.mail_check import MailChecker
@@ -22,13 +29,6 @@ from cartnet.shop.pictures.replica import PictureReplica
 from cartnet.shop.search.schema import Index
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.shards.follower import ShardMap
-lazy from cartnet.shop.assembly.directory_handlers import (
-    DirectoryHandlers,
-    local_locator,
-)
-lazy from cartnet.shop.assembly.inventory_handlers import InventoryHandlers
-lazy from cartnet.shop.assembly.router import Router
-lazy from cartnet.shop.assembly.shard_handlers import ShardHandlers
 
 
 def make_handlers(

@@ -7,7 +7,7 @@ import os
 import sys
 from collections.abc import Sequence
 
-from twisted.scripts.twistd import run
+lazy from twisted.scripts.twistd import run
 
 from cartnet.supervisor import lifeline
 
@@ -24,10 +24,9 @@ def command(name: str, options: Sequence[str]) -> list[str]:
 def main() -> None:
     """Run twistd with this process's arguments."""
     # Leave the process group, so that Ctrl-C reaches only the supervisor. It then stops
-    # its children.
+    # its children. This must come before the slow import of twistd.
     os.setpgid(0, 0)
     lifeline.exit_with_parent()
-
     run()
 
 

@@ -63,7 +63,10 @@ def use_the_shop(cluster: ProcessCluster) -> None:
 
     guest = Visitor(cluster, "/session/guest", {})
     guest.call("/cart/items", {"item": "B", "quantity": 1})
-    terms = {"contact": {"email": "ada@example.org"}, "payment_method": "bank_transfer"}
+    terms = {
+        "contact": {"email": "ada@bücher.example"},
+        "payment_method": "bank_transfer",
+    }
     order = guest.call("/checkout", terms)
     guest.call(f"/orders/{order['id']}/transfer-qr", {})
     for page in ("/", "/items/B", "/search?q=Tassen", "/cart", "/manual/", "/metrics"):

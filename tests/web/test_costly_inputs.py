@@ -5,10 +5,9 @@ from dataclasses import replace
 import pytest
 from twisted.internet.defer import Deferred, execute
 
-from cartnet.importer.fields.cells import html_markdown
 from cartnet.shop.pages import markdown
 from cartnet.web.files import shipment_orders, shipment_upload
-from cartnet.web.woocommerce import orders, wire
+from cartnet.web.woocommerce import descriptions, orders, wire
 from tests.shop.memory import memory_seams
 from tests.web import http_harness
 from tests.web.woocommerce.app_fixture import basic
@@ -78,13 +77,13 @@ class CostlyInputTests(OrdersTestCase):
         self.assertEqual(self.count_threads(paths, Authorization=basic(self.key)), 3)
 
     def test_description_is_converted_in_a_thread(self):
-        places = self.watch(html_markdown, "to_markdown")
+        places = self.watch(descriptions, "to_markdown")
         written = self.wc("PUT", self.mug, {"description": "<b>Big</b>"}).json
         self.assertEqual(written["description"], "<p><strong>Big</strong></p>\n")
         self.assertEqual(places, ["thread"])
 
     def test_long_description_is_converted_in_another_process(self):
-        places = self.watch(html_markdown, "to_markdown")
+        places = self.watch(descriptions, "to_markdown")
         html = f"<!--{'x' * 1_000_000}--><b>Big</b>"
         written = self.wc("PUT", self.mug, {"description": html}).json
         self.assertEqual(written["description"], "<p><strong>Big</strong></p>\n")

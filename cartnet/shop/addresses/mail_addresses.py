@@ -10,6 +10,7 @@ from contextlib import suppress
 from typing import Final
 
 import idna
+import idna.uts46data  # Otherwise a request would load it.
 
 LOCAL_PART_BYTES_MAX: Final = 64
 ADDRESS_BYTES_MAX: Final = 254

@@ -1,8 +1,4 @@
-"""Creates the background jobs that send webhooks and mail.
-
-The HTTP and SMTP clients are slow to import, so each function imports them only if the
-configuration needs them.
-"""
+"""Creates the background jobs that send webhooks and mail."""
 
 from collections.abc import Awaitable, Callable
 from functools import partial

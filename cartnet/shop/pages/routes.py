@@ -8,16 +8,10 @@ from cartnet.base.environment import Environment
 from cartnet.base.timeouts import limit_threads, observe
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.machines.content_versions import compute_version
-from cartnet.shop.pages import calls
-from cartnet.shop.pages.markdown import render
+from cartnet.shop.pages import calls, markdown
 from cartnet.shop.pages.results import ContentPage, PagePreview
 from cartnet.shop.pages.rules import OWN_PAGES_MAX
 from cartnet.shop.routing.routes import Routes
-
-
-def render_markdown(text: str) -> str:
-    """Convert Markdown to HTML. The first call imports the parser, which is large."""
-    return render(text)
 
 
 class MarkdownCache:
@@ -26,7 +20,7 @@ class MarkdownCache:
     def __init__(self, environment: Environment, size: int) -> None:
         in_thread = limit_threads(environment.in_thread, 1)
         # This caches Deferreds, so visitors also share a rendering that is under way.
-        self._start = lru_cache(size)(partial(in_thread, render_markdown))
+        self._start = lru_cache(size)(lambda text: in_thread(markdown.render, text))
 
     async def render(self, text: str) -> str:
         return await observe(self._start(text))
@@ -37,7 +31,7 @@ class PageRoutes:
 
     def __init__(self, routes: Routes, environment: Environment) -> None:
         self._routes = routes
-        self._render = partial(environment.in_thread, render_markdown)
+        self._render = partial(environment.in_thread, markdown.render)
         self._pages = MarkdownCache(environment, OWN_PAGES_MAX)
         routes.add(calls.GET_PAGE, self._get)
         routes.add(calls.PREVIEW_PAGE, self._preview)

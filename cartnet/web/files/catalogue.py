@@ -117,13 +117,13 @@ class CatalogueFileHandlers:
         key = request.getHeader("Idempotency-Key")
         name, clock = query.get("name") or "the file", self._environment.clock
         with _take_body(request) as file:
+            shop = ShopClient(self._calls, clock, request)
+            await require_catalogue_permission(shop)
             await load_lazy_imports(__name__, self._environment)
             options = _parse_options(query)
             # An import continues if the client disconnects. A preview stops, because
             # nobody would see its result.
             status = _ImportStatus(request, clock, needs_client=check)
-            shop = ShopClient(self._calls, clock, request)
-            await require_catalogue_permission(shop)
             work = self._import(
                 shop, file, name, options, status.update, check, replace, key
             )

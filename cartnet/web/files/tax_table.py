@@ -35,8 +35,8 @@ class TaxTableUpload:
         data = request.content.read()  # Twisted closes it if the client disconnects.
         shop = ShopClient(self._calls, self._environment.clock, request)
         settings = await shop.send(GET_SETTINGS(), first=True)
-        # Even a tiny file is costly, because one range can have 100,000 postcodes.
         await load_lazy_imports(__name__, self._environment)
+        # Even a tiny file is costly, because one range can have 100,000 postcodes.
         plan, encoding = await read_upload(
             self._environment,
             plan_upload,

@@ -10,7 +10,7 @@ from cartnet.base.categories import category_levels
 from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue.details import ScheduledSale
 from cartnet.shop.catalogue.results import DescribedItem
-from cartnet.shop.pages.routes import render_markdown
+from cartnet.shop.pages import markdown
 from cartnet.shop.product_ids.calls import Product
 from cartnet.shop.product_ids.prices import regular_and_sale
 from cartnet.shop.product_ids.tables import ProductIdRow
@@ -134,7 +134,7 @@ def _attributes(row: ProductIdRow, product: Product) -> list[dict[str, Any]]:
 
 def _description(item: DescribedItem) -> str:
     if item.description_markdown:
-        return render_markdown(item.description_markdown)
+        return markdown.render(item.description_markdown)
     text = escape(item.description or "", quote=False).replace("\n", "<br />\n")
     return text and f"<p>{text}</p>\n"
 

@@ -1,6 +1,8 @@
 """Amounts, webhook signatures and errors, as Stripe's documentation describes them."""
 
 import json
+import subprocess
+import sys
 from typing import get_args
 
 import pytest
@@ -18,6 +20,7 @@ from cartnet.shop.payments.stripe.objects import (
 from cartnet.shop.settings import stripe_amounts as amounts
 from tests.fake_stripe import errors, parameters
 from tests.fake_stripe.server import sign
+from tests.repository import TOP
 from tests.shop.payments.card_shop import inline_library
 
 SUBJECT = {"object": "refund", "id": "re_1", "payment_intent": "pi_1"}
@@ -121,3 +124,25 @@ def test_other_errors_are_retried_as_stripe_advises_and_are_no_refusal(
 def test_the_fake_rejects_what_the_parameter_types_do_not_allow(form):
     with pytest.raises(ValueError, match="params"):
         parameters.decode(form, SessionCreateParams)
+
+
+@pytest.mark.standard
+def test_an_event_loads_no_module():
+    """Events are parsed on the reactor. This needs a new interpreter to show."""
+    code = """
+import json, sys
+from cartnet.shop.payments.stripe.library import StripeLibrary
+from tests.fake_stripe.server import sign
+
+def send(kind):
+    event = {"object": "event", "type": "other", "data": {"object": {"object": kind}}}
+    body = json.dumps(event).encode()
+    library.parse_event(body, sign(body, "whsec_1"))
+
+library = StripeLibrary("sk_test_1", "whsec_1", "http://127.0.0.1:1", None, None)
+before = set(sys.modules)
+for kind in ("checkout.session", "refund", "dispute"):
+    send(kind)
+print(*set(sys.modules) - before, end="")
+"""
+    assert subprocess.check_output([sys.executable, "-c", code], cwd=TOP) == b""

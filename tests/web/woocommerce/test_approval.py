@@ -5,8 +5,8 @@ from typing import Any
 
 from twisted.internet.defer import Deferred, fail, succeed
 
-from cartnet.shop.notifications import webhook
 from cartnet.shop.notifications.errors import Undelivered
+from cartnet.web.woocommerce import approval
 from tests.web.woocommerce.app_fixture import AppTestCase
 
 APPROVED = {
@@ -22,7 +22,7 @@ class ApprovalTests(AppTestCase):
         super().setUp()
         self.posted: list[Any] = []
         self.answer = succeed(200)
-        self.patch(webhook, "post", self.post)
+        self.patch(approval, "post", self.post)
 
     async def post(
         self, reactor: Any, url: str, body: bytes, headers: Any, *, allow_private: bool

@@ -49,6 +49,12 @@ _REHEARSAL: Final = "This shop is a rehearsal, so it does not use Stripe."
 _PAGE_SIZE: Final = 100
 
 
+def _load_event_classes() -> None:
+    """Load the classes that the library would otherwise import on the reactor."""
+    for kind in ("checkout.session", "refund", "dispute"):
+        stripe.Event.construct_from({"data": {"object": {"object": kind}}}, None)
+
+
 class StripeLibrary:
     """A :class:`~cartnet.base.stripe_api.StripeApi` that uses HTTP.
 
@@ -83,6 +89,7 @@ class StripeLibrary:
         # Every request can be repeated, so the process may exit without waiting.
         self._threads.threadFactory = partial(Thread, daemon=True)  # type: ignore[assignment]
         self._threads.start()
+        _load_event_classes()
 
     def check_key(self, *, for_dashboard: bool = False) -> Deferred[None]:
         return Deferred.fromCoroutine(self._check_key(for_dashboard=for_dashboard))
