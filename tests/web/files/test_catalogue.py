@@ -356,7 +356,7 @@ class CatalogueFileTests(SynchronousTestCase):
     def test_only_an_import_outlives_its_connection(self) -> None:
         for query, goes_on in (("check=true", False), ("", True)):
             self.console.calls.holds = "get_shop"
-            with patch.object(importer, "Importer", wraps=importer.Importer) as run:
+            with patch.object(catalogue, "Importer", wraps=importer.Importer) as run:
                 client = self.begin("POST", f"{PATH}?progress=true&{query}", PRICES)
                 client.transport.loseConnection()
                 self.console.clock.advance(1)
