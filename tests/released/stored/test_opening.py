@@ -72,12 +72,13 @@ and when an API token was last used, with an empty list of refusals.
 """
 
 UNUSED_COLUMNS = {
+    "order_swaps.old_texts",
     "settings.awaits_opening",
     "settings.lost_payment",
     "settings.withdrawal_holds",
 }
-"""The latest release's columns that keep their defaults in a shop that is open and has
-holds for withdrawals. The recorded logs use them.
+"""The latest release's columns that keep their defaults in a shop that is open, has
+holds for withdrawals, and has no pending swap. The recorded logs use them.
 """
 
 
