@@ -136,7 +136,13 @@ class Transaction:
             result = task.switch(self)
             while not task.dead:
                 begun = True
-                self._results += await connection.execute(self._take_unsent())
+                try:
+                    self._results += await connection.execute(self._take_unsent())
+                except Exception:
+                    # End the function now. The garbage collector would fail to close a
+                    # generator in which it waits, and print a traceback.
+                    task.throw()
+                    raise
                 result = task.switch()
             if self._read_only:
                 # Nothing was written, so there is no need to wait for the commit.
