@@ -6,7 +6,9 @@ from typing import Any
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.config.shop import Terms
+from cartnet.shop.accounts.calls import CREATE_TOKEN
 from cartnet.shop.api.throttle import LOGIN_FAILURES_PER_MINUTE_MAX
 from cartnet.shop.notifications.errors import Undelivered
 from cartnet.verification.simulator import cluster as simulated_cluster
@@ -70,6 +72,7 @@ def test_new_feature_beside_an_old_client(
 ) -> None:
     """The shop rightly refuses the call for as long as an old client is connected."""
     monkeypatch.setattr(simulated_cluster, "OLD_CLIENT_FRACTION", 1.0)
+    monkeypatch.setattr(CREATE_TOKEN, "since", versions.NEWEST)
 
     def script(run: ScriptedRun) -> None:
         run.open_idle_shop()
