@@ -58,7 +58,7 @@ def taker(locks: Path, ports: list[int]) -> Iterator[subprocess.Popen[str]]:
 
 
 def take(processes: list[subprocess.Popen[str]], count: int) -> list[int]:
-    """Have all the processes take ports at the same time, and return the ports."""
+    """Return the ports that the processes take when they all ask at the same time."""
     for process in processes:
         print(count, file=process.stdin, flush=True)
     return [int(port) for each in processes for port in each.stdout.readline().split()]

@@ -281,7 +281,7 @@ class Version15Customers(Version14Customers):
             groups.shard(commands.DeleteAccount(user, fenced))
 
     def change_email(self):
-        """Change an account's password, and the address of its order and of itself."""
+        """Change an account's password and email address, and its order's address."""
         groups, commands = self._groups, self._commands
         user, session = self._sign_up()
         groups.shard(commands.AddToCart(session, None, "A", 1))
