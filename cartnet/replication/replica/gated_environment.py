@@ -70,8 +70,8 @@ class _GatedTimer:
         self._inner: IDelayedCall | None = inner.callLater(delay, self._fire)
 
     def _fire(self) -> None:
+        self._inner = None  # It refers to this timer, and the cycle would be garbage.
         if self._clock.gate.frozen:
-            self._inner = None
             self._clock.overdue.append(self)
             return
         self._inactive_error = AlreadyCalled

@@ -3,6 +3,7 @@
 # ruff: noqa: N802, A002 - the names are those of Twisted's interfaces.
 
 import heapq
+import math
 from collections.abc import Callable
 from functools import partial
 from typing import Any, Final
@@ -71,11 +72,14 @@ class SimulatedClock:
 
         Exceptions propagate, because a failing callback is a bug.
         """
+        return self._run_next(math.inf)
+
+    def _run_next(self, end: float) -> bool:
+        """Run the next call if it is due by ``end``, and return whether it was."""
         call = self._next()
-        if call is None:
+        if call is None or (due := self._heap[0][0]) > end:
             return False
         heapq.heappop(self._heap)
-        due = call.getTime()
         self._calls_this_instant = (
             self._calls_this_instant + 1 if due == self._now else 0
         )
@@ -91,8 +95,8 @@ class SimulatedClock:
     def run_until(self, end: float) -> None:
         """Run every call due at or before ``end``, then set the time to ``end``."""
         assert end >= self._now
-        while (call := self._next()) is not None and call.getTime() <= end:
-            self.step()
+        while self._run_next(end):
+            pass
         self._now = end
 
     def run_for(self, seconds: float) -> None:
@@ -102,11 +106,9 @@ class SimulatedClock:
         """Run while ``condition`` holds. Return whether it became false in time."""
         end = self._now + seconds_max
         while condition():
-            call = self._next()
-            if call is None or call.getTime() > end:
+            if not self._run_next(end):
                 self._now = end
                 return False
-            self.step()
         return True
 
     def _push(self, call: DelayedCall) -> None:
@@ -120,9 +122,9 @@ class SimulatedClock:
             due, _, call = heap[0]
             # A call moved to an earlier time has been pushed a second time. A call
             # moved to a later time still has its old heap entry.
-            if call.cancelled or call.called or due > call.getTime():
+            if call.cancelled or call.called or due > (time := call.getTime()):
                 heapq.heappop(heap)
-            elif due < call.getTime():
+            elif due < time:
                 heapq.heappop(heap)
                 call.activate_delay()
                 self._push(call)
@@ -176,4 +178,7 @@ class HostClock:
             call.called = 0
             self._process.enter(self._clock.run_missed, call)
         else:
+            # The call is among its own arguments. Without that cycle it is freed at
+            # once, and does not burden the garbage collector.
+            call.args = ()
             self._process.enter(function)
