@@ -11,6 +11,7 @@ from cartnet.shop.staff_orders.job import PAYMENT_MOVE_SECONDS
 from tests.released import LATEST, source
 from tests.shop.books.bookshop import ADDRESS
 from tests.simulator.assertions import assert_reached
+from tests.simulator.eager_clerks import EagerCopier, employ
 from tests.simulator.mutants import copy_scripts
 from tests.simulator.mutants.staff_scripts import MARKET_SALE, ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, Script, ScriptedRun, scripted
@@ -43,7 +44,8 @@ def assert_moved_once(original: dict[str, Any]) -> None:
 
 
 @pytest.mark.parametrize("kind", ["saved settings", "flat terms", "upgrade"])
-def test_clerks_amid_faults(kind: str) -> None:
+def test_clerks_amid_faults(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    employ(monkeypatch, EagerCopier)
     options = {**BUSY_SHOP, "users": 1, "offers": kind == "saved settings"}
     if kind != "saved settings":
         options |= {"settings": False, "terms": FLAT}
@@ -55,11 +57,11 @@ def test_clerks_amid_faults(kind: str) -> None:
         "an exchange was even",
         "a text was corrected",
         "crash leader",
-        minutes=0.2,
+        minutes=0.1,
         former=source(LATEST) if kind == "upgrade" else None,
         sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("crash leader", "reset"),
-        pause_seconds=2.0,
+        pause_seconds=1.0,
         books=True,
         starved=False,
         **options,

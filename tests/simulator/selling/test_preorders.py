@@ -5,22 +5,24 @@ from twisted.internet.defer import Deferred
 
 from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
+from tests.simulator.eager_clerks import EagerMaker, employ
 from tests.simulator.mutants.staff_scripts import ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
 
 @pytest.mark.parametrize("kind", ["saved settings", "flat terms", "upgrade"])
-def test_batches_amid_faults(kind: str) -> None:
+def test_batches_amid_faults(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    employ(monkeypatch, EagerMaker)
     assert_reached(
         "a shopper pre-ordered with a text",
         "a pre-order was released",
         "a delay was announced",
         "crash leader",
-        minutes=0.2,
+        minutes=0.1,
         former=source(LATEST) if kind == "upgrade" else None,
         sizes={"lb": 1, "s1": 3, "s2": 1, "it": 1},
         faults=("crash leader", "reset"),
-        pause_seconds=2.0,
+        pause_seconds=1.0,
         books=True,
         catalogue=None,
         offers=False,

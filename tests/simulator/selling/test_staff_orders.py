@@ -1,10 +1,15 @@
 """Orders that staff enter, once-only codes and the lookup of orders, under faults."""
 
+from typing import override
+
 import pytest
 from twisted.internet.defer import Deferred
 
 from cartnet.config.shop import Terms
+from cartnet.verification.workload import workload
+from cartnet.verification.workload.marketer import Marketer
 from tests.simulator.assertions import assert_reached
+from tests.simulator.eager_clerks import EagerClerk, employ
 from tests.simulator.mutants.staff_scripts import MARKET_SALE, ask, open_market
 from tests.simulator.profiles import BUSY_SHOP, ScriptedRun, scripted
 
@@ -27,7 +32,18 @@ STEPS = {
 """The log entries of a staff order, in sequence, and the group of each."""
 
 
-def test_clerk_amid_faults() -> None:
+class NumberingMarketer(Marketer):
+    """Raises the order number more often, and first of all before orders pass it."""
+
+    @override
+    async def _change_welcome_code(self) -> None:
+        await self._raise_order_number()
+        await super()._change_welcome_code()
+
+
+def test_clerk_amid_faults(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(workload, "Marketer", NumberingMarketer)
+    employ(monkeypatch, EagerClerk)
     assert_reached(
         *CLERK,
         "crash leader",
@@ -35,26 +51,29 @@ def test_clerk_amid_faults() -> None:
         "the order number was raised",
         "a checkout was declined with code_already_used",
         "a checkout was declined with payment_missing",
-        minutes=0.25,
+        minutes=0.1,
         sizes={"lb": 1, "s1": 3, "s2": 1, "it": 1},
         faults=("crash leader", "reset"),
-        pause_seconds=2.0,
+        pause_seconds=1.0,
         offers=True,
         books=True,
         **FEW_SHOPPERS,
     )
 
 
-def test_clerk_under_the_terms_of_the_configuration_file() -> None:
+def test_clerk_under_the_terms_of_the_configuration_file(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    employ(monkeypatch, EagerClerk)
     terms = Terms(payment_seconds=2, shipping=390, shipping_free_from=1_000, tax=770)
     assert_reached(
         *CLERK,
         "crash leader",
         "a payment was moved",
-        minutes=0.25,
+        minutes=0.1,
         sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("crash leader",),
-        pause_seconds=2.0,
+        pause_seconds=1.0,
         books=True,
         **{**FEW_SHOPPERS, "settings": False, "terms": terms},
     )

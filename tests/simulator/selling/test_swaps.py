@@ -7,6 +7,7 @@ import pytest
 from cartnet.config.shop import Terms
 from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
+from tests.simulator.eager_clerks import EagerSwapper, employ
 from tests.simulator.mutants import swap_scripts
 from tests.simulator.mutants.staff_scripts import ask
 from tests.simulator.profiles import BUSY_SHOP, Script, ScriptedRun, scripted
@@ -33,7 +34,8 @@ def play(script: Script) -> dict[str, tuple[int, int]]:
 
 
 @pytest.mark.parametrize("kind", ["saved settings", "flat terms", "upgrade"])
-def test_swapper_amid_faults(kind: str) -> None:
+def test_swapper_amid_faults(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    employ(monkeypatch, EagerSwapper)
     options = {**BUSY_SHOP, "users": 1, "offers": kind == "saved settings"}
     if kind != "saved settings":
         options |= {"settings": False, "terms": FLAT}
@@ -44,11 +46,11 @@ def test_swapper_amid_faults(kind: str) -> None:
         "an addition was accepted",
         "an exchange restocked its returned units",
         "crash leader",
-        minutes=0.15,
+        minutes=0.075,
         former=source(LATEST) if kind == "upgrade" else None,
         sizes={"lb": 1, "s1": 3, "it": 1},
         faults=("crash leader", "reset"),
-        pause_seconds=2.0,
+        pause_seconds=1.0,
         books=True,
         starved=False,
         **options,
