@@ -37,6 +37,9 @@ from cartnet.verification.workload.reviewer import SUBSCRIBERS
 PAUSE_SECONDS: Final = 0.5
 """The shortened pauses of the jobs, so that they work often amid a run's faults."""
 
+DEFERRAL_PROBABILITY: Final = 0.2
+"""The probability that the mail server is down when a request is sent."""
+
 
 class _Request(NamedTuple):
     """A request for a review.
@@ -80,7 +83,7 @@ class SimulatedReviews:
         async def send(message: MailMessage, message_id: str) -> None:
             # The process may crash before the mail is accepted, or just afterwards.
             await pause(context.clock, self._random.expovariate(10))
-            if self._random.random() < 0.2:
+            if self._random.random() < DEFERRAL_PROBABILITY:
                 self._tally.faults["a review request was deferred"] += 1
                 raise Undelivered("the server is down")
             self._tally.reached["a review was requested"] += 1

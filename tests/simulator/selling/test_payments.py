@@ -1,13 +1,38 @@
 """Settings, codes, refunds and card payments under faults (O3, P1 to P7)."""
 
+from typing import Any, override
+
+import pytest
+
+from cartnet.verification.simulator import stripe, stripe_disputes
+from cartnet.verification.workload import device, workload
+from cartnet.verification.workload.history import Operation
+from cartnet.verification.workload.owner import Owner
 from tests.released import LATEST, source
 from tests.simulator.assertions import SEEDS_MAX, assert_reached
 from tests.simulator.mutants.plans import PROFILES
 from tests.simulator.profiles import BUSY_SHOP
 
 
-def test_leaders_crash() -> None:
+class DebitOwner(Owner):
+    """Always offers the dashboard's methods, which are cards and direct debits."""
+
+    @override
+    async def call(
+        self, user: str, call: str, args: dict[str, Any] | None = None, **options: Any
+    ) -> Operation:
+        if call == "change_settings":
+            args = {**args, "stripe_methods": "dashboard"}
+        return await super().call(user, call, args, **options)
+
+
+def test_leaders_crash(monkeypatch: pytest.MonkeyPatch) -> None:
     """Every guarantee holds through each of Stripe's faults while leaders crash."""
+    # The usual run has so few payments that it needs many seeds.
+    monkeypatch.setattr(workload, "Owner", DebitOwner)
+    monkeypatch.setattr(device, "PURCHASE_FRACTION", 0.8)
+    monkeypatch.setattr(stripe, "FAULT_PROBABILITY", 0.35)
+    monkeypatch.setattr(stripe_disputes, "CHARGEBACK_PROBABILITY", 0.4)
     assert_reached(
         "crash leader",
         "Stripe outage",

@@ -3,6 +3,7 @@
 import pytest
 from twisted.python.monkey import MonkeyPatcher
 
+from cartnet.verification.simulator import product_reviews
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 from cartnet.verification.simulator.product_reviews import SimulatedReviews
 from cartnet.verification.workload.caller import ClientContext
@@ -26,7 +27,9 @@ SETTINGS = {
 }
 
 
-def test_leaders_crash_and_hang() -> None:
+def test_leaders_crash_and_hang(monkeypatch: pytest.MonkeyPatch) -> None:
+    # A run sends only a few requests.
+    monkeypatch.setattr(product_reviews, "DEFERRAL_PROBABILITY", 0.5)
     assert_reached(
         "crash leader",
         "pause",
