@@ -3,6 +3,7 @@
 import os
 import time
 from contextlib import closing
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -69,8 +70,14 @@ def test_copy_onto_a_full_disk(shop: CopiedShop) -> None:
     shop.files.close()
     shop.copy()
     shop.target.data.mkdir(exist_ok=True)
-    copy = partial(copying.into_files, shop.target, shop.engine, quiet, os.urandom)
+    # Each further file costs several attempts, and all groups make theirs alike.
+    topology = shop.target.topology
+    for group in topology.groups[:-1]:
+        topology = topology.with_group(replace(group, members=group.members[:1]))
+    target = replace(shop.target, topology=topology)
+    copy = partial(copying.into_files, target, shop.engine, quiet, os.urandom)
 
     errors = errors_until_space(shop.target.data, copy)
 
     assert any("disk is full; nothing was changed" in line for line in errors)
+    assert any("No space left on device; nothing was" in line for line in errors)
