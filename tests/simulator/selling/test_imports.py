@@ -1,9 +1,14 @@
 """Simulations in which import jobs run and the catalogue crosses its limits."""
 
+from typing import override
+
 import pytest
 
 from cartnet.verification.simulator.catalogue_limits import CatalogueLimits
 from cartnet.verification.simulator.options import draw
+from cartnet.verification.workload import workload
+from cartnet.verification.workload.importer import EXTRA_ITEMS, Importer
+from cartnet.verification.workload.operator import NAME
 from tests.released import LATEST, source
 from tests.simulator.assertions import assert_reached
 
@@ -17,6 +22,9 @@ BUSY = {
     "pause_seconds": 1.0,
 }
 
+ABANDONED_SECONDS = 2.0
+"""Longer than a job may be idle, by a replicated clock that counts whole seconds."""
+
 
 def test_catalogue_crosses_its_limit() -> None:
     assert_reached(
@@ -29,8 +37,42 @@ def test_catalogue_crosses_its_limit() -> None:
     )
 
 
-def test_every_ending_of_a_job_under_faults() -> None:
+class EagerImporter(Importer):
+    """Brings about each rare ending of a job in turn, between its usual steps."""
+
+    @override
+    async def _random_operation(self) -> None:
+        endings = self._cancel, self._reset_large, self._abandon
+        for ending in self.random.sample(endings, len(endings)):
+            for step in (super()._random_operation, self._run_job, ending):
+                if not self.stopping:
+                    await step()
+
+    async def _begin(self) -> str:
+        batch = self.new_key()
+        await self._call_job("begin_import", batch, replace=False)
+        await self._stage(batch, [*map(self._random_change, self.scope.items)])
+        return batch
+
+    async def _cancel(self) -> None:
+        await self._call_job("cancel_import", await self._begin())
+
+    async def _abandon(self) -> None:
+        """Leave a job open, and let shoppers buy untracked stock meanwhile."""
+        await self._begin()
+        for item in self.random.sample(self.scope.items, 2):
+            await self._change("change_item", {"item": item, "track_stock": False})
+        await self.pause(ABANDONED_SECONDS)
+
+    async def _reset_large(self) -> None:
+        for item in EXTRA_ITEMS:
+            await self.put(item, self._stock)
+        await self.call(NAME, "reset_inventory", key=self.new_key())
+
+
+def test_every_ending_of_a_job_under_faults(monkeypatch: pytest.MonkeyPatch) -> None:
     """The limit is on bytes here, and followers catch up by snapshot."""
+    monkeypatch.setattr(workload, "Importer", EagerImporter)
     assert_reached(
         "an import was committed",
         "an import was cancelled",
