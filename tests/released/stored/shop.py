@@ -16,6 +16,7 @@ from uuid import uuid4
 from tests.postgres.server import Server
 from tests.released import clock, source
 from tests.released.files import reserved_ports, send_with_retry
+from tests.released.stored import held_jobs
 from tests.released.stored.releases import FORMATS, fixed_ports
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import (
@@ -104,35 +105,6 @@ import runpy, sys
 _, _, *sys.argv = sys.argv
 runpy.run_path(sys.argv[0], run_name="__main__")
 """
-
-_WITHOUT_HOLDS_JOB: Final = """
-from cartnet.shop.withdrawals import holds_job
-
-holds_job.PASS_SECONDS = 86_400
-"""
-"""A patch that keeps stored exchanges from getting an event in the middle of a test."""
-
-_HOLDING_MIGRATION: Final = """
-from pathlib import Path
-from cartnet.shop.customers import migration_job
-
-folder, finished = Path({folder!r}), set()
-send = migration_job.OrderMigrationJob.send
-
-async def send_once_allowed(job, shard, call):
-    if not (folder / "may-migrate").exists():
-        return migration_job.MigrationProgress("waiting")
-    progress = await send(job, shard, call)
-    if progress.state == "finished":
-        finished.add(shard)
-        if finished.issuperset(job._shards.values()):
-            (folder / "migrated").touch()
-    return progress
-
-migration_job.OrderMigrationJob.send = send_once_allowed
-migration_job.PAUSE_SECONDS["waiting"] = 0.2
-"""
-"""A patch that makes the migration of orders wait for :meth:`Shop.migrate_orders`."""
 
 
 def patched(*patches: str) -> tuple[str, ...]:
@@ -283,12 +255,10 @@ class Shop:
     def start(self, *options: str, wrapper: Sequence[str] = ()) -> None:
         """Start the cluster in one process, and wait until it is serving."""
         before = self._times_serving()
-        if not self.runs_release:
-            patches = [_HOLDING_MIGRATION.format(folder=str(self.cluster.folder))]
-            if not self.runs_holds_job:
-                patches.append(_WITHOUT_HOLDS_JOB)
-            wrapper = [*wrapper, *patched(*patches)]
         wrapper = [*wrapper, sys.executable, clock.__file__, str(self.now())]
+        if not self.runs_release:
+            jobs = "migration" if self.runs_holds_job else "migration,holds"
+            wrapper += [sys.executable, held_jobs.__file__, jobs]
         self.cluster.start("all", *options, wrapper=wrapper)
         eventually(lambda: self._times_serving() > before, "the shop serves")
         # A balancer answers this once it has the catalogue, which carts need.
