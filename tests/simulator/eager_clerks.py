@@ -21,6 +21,9 @@ from cartnet.verification.workload.clerks.swapper import Swapper
 from cartnet.verification.workload.offers import WELCOME_CODE
 from cartnet.verification.workload.operator import NAME
 
+_SOLD_OUT = "F"
+"""An item without stock, which no other client uses."""
+
 _Order = dict[str, Any]
 
 
@@ -147,9 +150,18 @@ class EagerSwapper(EagerCopier, Swapper):
 
     @override
     async def _arrange(self) -> None:
-        await gather(
-            (self._enter_order(), self._swap_cancelled(), self._exchange_own())
+        swaps = self._swap_cancelled(), self._swap_to_sold_out()
+        await gather((self._enter_order(), self._exchange_own(), *swaps))
+
+    async def _swap_to_sold_out(self) -> None:
+        item = {"item": _SOLD_OUT, "name": _SOLD_OUT, "price": 100, "stock": 0}
+        order, _ = await gather_pair(
+            self._sell(), self.call(NAME, "put_item", item, key=self.new_key())
         )
+        if order:
+            swap = {"item": order["lines"][0]["item"], "quantity": 1, "to": _SOLD_OUT}
+            args = {"order": order["id"], "swaps": [swap], "any_price": True}
+            await self.call(NAME, "swap_items", args, key=self.new_key())
 
     async def _swap_cancelled(self) -> None:
         if order := await self._sell():
