@@ -107,3 +107,6 @@ skips its check unless the balancer sends false.
 
 UNVERSIONED_RESPONSES: Final = Capability(V16)
 """A process decodes ``PaymentState`` and ``ProductPage`` without their ``version``."""
+
+ORDER_STATE: Final = Capability(V16)
+"""A shard gives every order its ``state``."""

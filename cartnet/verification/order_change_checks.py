@@ -8,7 +8,7 @@ from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.tables import AllocationRow, RestockRow, StockSwapRow
 from cartnet.shop.checkout.units import decode_units, sum_rows
-from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.results import decode_entry
 from cartnet.shop.orders.swap_history.reads import (
     decode_swaps,
     done_swaps,

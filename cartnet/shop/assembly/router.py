@@ -31,6 +31,7 @@ from cartnet.shop.catalogue.cache_tracker import ItemTracker
 from cartnet.shop.checkout.failures import CheckoutFailures
 from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.notifications.mails.mail_logo import LogoCache
+from cartnet.shop.orders import missing_state
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.payments.records import PaymentRecords
@@ -133,7 +134,7 @@ class Router:
         self._routed: dict[str, tuple[AnyCall, Handler]] = {}
         for name, call in ROUTED.items():
             route = gate.wrap(call, routes.find(call), routes.is_staff)
-            route = routes.admit_packers(call, route)
+            route = missing_state.wrap(call, routes.admit_packers(call, route))
             if call in SHARD_STEPS:
                 needs_session = call.access != "anyone"
                 shards = forwarder.shards

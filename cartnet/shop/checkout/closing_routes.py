@@ -63,7 +63,7 @@ class ClosingRoutes:
                 deadline=context.deadline,
             )
             # A retry for an order that has already been moved must still succeed.
-            if order.status == "unpaid":
+            if order.stage == "unpaid":
                 await self._require_orderable(order, context.deadline)
         return await self._cancel_order(context)
 

@@ -24,7 +24,7 @@ def check(tables: Tables, cart: CartRow, limit: int) -> CommandRejected | None:
     """
     units = Counter({line.item: line.quantity for line in cart.lines})
     for order in tables.select(OrderRow, _WITHOUT_PAYMENT, cart.username):
-        is_unpaid = order.status == "unpaid" or _pays_on_delivery(order)
+        is_unpaid = order.stage == "unpaid" or _pays_on_delivery(order)
         if is_unpaid and order.staff_entry is None:
             for line in order.lines:
                 if line.item in units:

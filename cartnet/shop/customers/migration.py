@@ -26,8 +26,9 @@ from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import contacts, owners
-from cartnet.shop.orders.copies import is_addition, original_of
-from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.copies import find_original, original_of
+from cartnet.shop.orders.links import is_dependent
+from cartnet.shop.orders.results import decode_entry
 from cartnet.shop.orders.rules import INDEX_MAX
 from cartnet.shop.orders.tables import MAY_OWE_ON_DELIVERY, OrderRow, PaymentRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -134,7 +135,7 @@ def _migrate(tables: Tables, index: int, now: int, command: MigrateOrder) -> Mig
     tables.put(MigrationRow(1, order.log_index))
     if order.username == GUEST_PREFIX:
         return _clean(tables, now, order)
-    original = tables.get(OrderRow, order.copied_from)
+    original = find_original(tables, order)
     if original is None or owners.has_account(order.username):
         return Migrated("skipped")
     if original.username == GUEST_PREFIX:
@@ -169,7 +170,7 @@ def _transfer_copy(tables: Tables, copy: OrderRow) -> Migrated:
 def _erase_copy(tables: Tables, now: int, copy: OrderRow) -> Migrated:
     """Erase the finished addition, exchange or successor of an erased order."""
     if (
-        not _is_linked(copy)
+        not is_dependent(copy)
         or guest_data.is_open(tables, now, copy)
         or _is_owed_on_delivery(tables, now, copy)
         or not _is_for_erased_buyer(tables, copy)
@@ -192,7 +193,7 @@ def _is_for_erased_buyer(tables: Tables, copy: OrderRow) -> bool:
     Only an invoice or a credit note still has the email address of an erased order.
     """
     ancestors = [original_of(tables, copy)]
-    while _is_linked(ancestors[-1]):
+    while is_dependent(ancestors[-1]):
         ancestors.append(original_of(tables, ancestors[-1]))
     # An order that staff entered was a guest's. Erasing a guest includes all orders
     # with the address, so a copy that is left was not meant to go.
@@ -212,11 +213,6 @@ def _invoiced_email(tables: Tables, order: OrderRow) -> str | None:
     if not rows or rows[-1].buyer is None:
         return None
     return msgspec.json.decode(rows[-1].buyer, type=Buyer).email
-
-
-def _is_linked(order: OrderRow) -> bool:
-    """Return whether an order is an addition, an exchange or a successor."""
-    return bool(order.is_follow_up) or is_addition(order)
 
 
 SHARD: Final = Part((MigrationRow,), (_migrate, _record))

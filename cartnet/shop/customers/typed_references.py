@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.order_index.machine import remove_lookup
 from cartnet.shop.orders import erased_references
-from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.results import decode_entry
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 

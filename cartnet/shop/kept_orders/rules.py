@@ -19,8 +19,9 @@ from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import owners
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.copies import find_additions, find_copies, is_addition
+from cartnet.shop.orders.copies import find_additions, find_copies
 from cartnet.shop.orders.fulfilment import PENDING, UNKNOWN
+from cartnet.shop.orders.links import is_dependent
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
@@ -141,8 +142,7 @@ def _find_linked(tables: Tables, order: OrderRow) -> list[OrderRow]:
 
     These include the additions that it has taken over from an order that it replaces.
     """
-    copies = find_copies(tables, order)
-    linked = [copy for copy in copies if copy.is_follow_up or is_addition(copy)]
+    linked = filter(is_dependent, find_copies(tables, order))
     return [*linked, *find_additions(tables, order)]
 
 

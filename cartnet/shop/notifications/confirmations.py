@@ -73,7 +73,7 @@ def _resend(
         return fulfilment.PENDING
     if rejection := fulfilment.check_not_busy(tables, order):
         return rejection
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return CANCELLED
     if order.username == GUEST_PREFIX:
         return ERASED

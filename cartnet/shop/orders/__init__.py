@@ -4,8 +4,11 @@ Read in this order::
 
     calls.py              the API calls and their arguments
     tables.py             the stored orders, events, holds, payments and feed offsets
+    stages.py             derives an order's stage, for its row and its response
     commands.py           the commands that change an order
     results.py            orders and events as the API returns them
+    links.py              the kinds of link from a copy to its original
+    state.py              derives what an order owes, and what can be done with it
     rules.py              creates and reads orders in the state machine
     responses.py          builds the API's view of an order from its rows
     copies.py             finds the orders that staff have copied from an order
@@ -36,6 +39,7 @@ Read in this order::
     views.py              the parts of an order that each audience may see
     handlers.py           handles order calls in a shard
     routes.py             routes order calls at a balancer
+    missing_state.py      adds the state to the orders of an older shard
     merged_pages.py       merges several shards' pages of orders
     other_shards.py       reaches the other shards on which an account has orders
     shard_ids.py          finds the shard of an order id

@@ -34,9 +34,9 @@ def hold(
 ) -> CommandRejected | None:
     """Add a holder to an unshipped order, which may still be unpaid."""
     assert command.by is not None, "only staff can send this command"
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return CANCELLED
-    if order.delivery in ("shipped", "returned"):
+    if order.has_left:
         return TOO_LATE
     if command.caller in order.holders:
         return None

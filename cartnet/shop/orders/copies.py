@@ -1,11 +1,4 @@
-"""Finds the orders that staff have copied from an order.
-
-A *successor* is a copy that replaces a cancelled order, and an *exchange* is a copy for
-which the buyer has returned some units. Both are *follow-ups*: they depend on their
-original's state, and so are always on its shard. An *addition* is a copy that is
-shipped with its *first order*, and is on that shard too. The first order is its
-original, until one of the two is replaced. Any other copy is *plain*.
-"""
+"""Finds the orders that are linked to an order. ``links.py`` explains the kinds."""
 
 from collections import deque
 from collections.abc import Iterable, Iterator
@@ -21,8 +14,9 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import owners
-from cartnet.shop.orders.responses import decode_entry, to_response
-from cartnet.shop.orders.results import ListedAddition, ListedCopy, Order
+from cartnet.shop.orders.links import is_exchange, is_replacement, link_of
+from cartnet.shop.orders.responses import to_response
+from cartnet.shop.orders.results import ListedAddition, ListedCopy, Order, decode_entry
 from cartnet.shop.orders.tables import OrderRow
 
 COPIES_LISTED_MAX: Final = 100
@@ -49,7 +43,7 @@ def find_additions(tables: Tables, first: OrderRow) -> list[OrderRow]:
     return [
         row
         for row in find_listed(tables, first)
-        if row.status != "cancelled" and added_to(row) == first.log_index
+        if row.stage != "cancelled" and _first_index(row) == first.log_index
     ]
 
 
@@ -64,7 +58,7 @@ def find_relatives(tables: Tables, order: OrderRow) -> list[OrderRow]:
     if not order.is_linked:
         return []
     first = find_first_order(tables, order) or order
-    own = [r for r in find_listed(tables, first) if added_to(r) == first.log_index]
+    own = [r for r in find_listed(tables, first) if _first_index(r) == first.log_index]
     return [row for row in (first, *own) if row.log_index != order.log_index]
 
 
@@ -85,41 +79,35 @@ def with_addition(tables: Tables, first: OrderRow, index: int) -> OrderRow:
     The latest cancelled additions stay, because a correction must still reach them.
     """
     listed = find_listed(tables, first)
-    rows = [row for row in listed if row.status != "cancelled"]
+    rows = [row for row in listed if row.stage != "cancelled"]
     if old_rules.ORDER_STEPS.is_available(group.writers_version(tables)):
-        cancelled = [row for row in listed if row.status == "cancelled"]
+        cancelled = [row for row in listed if row.stage == "cancelled"]
         rows += cancelled[-_CANCELLED_ADDITIONS_MAX:]
     indexes = sorted([index, *[row.log_index for row in rows]])
     return replace(first, additions=msgspec.json.encode(indexes).decode())
 
 
+def find_original(tables: Tables, order: OrderRow) -> OrderRow | None:
+    """Return the order from which an order was copied, if this shard has it."""
+    link = link_of(order)
+    return None if link is None else tables.get(OrderRow, link.original)
+
+
 def original_of(tables: Tables, copy: OrderRow) -> OrderRow:
     """Return the order from which a follow-up was copied."""
-    original = tables.get(OrderRow, copy.copied_from)
+    original = find_original(tables, copy)
     assert original is not None, "only a pending order is ever deleted"
     return original
 
 
-def added_to(order: OrderRow) -> int | None:
-    """Return the log index of an addition's first order, or None for other orders."""
-    if order.added_to is not None or order.copied_from is None:
-        return order.added_to
-    assert order.staff_entry is not None, "only staff make copies"
-    return order.copied_from if decode_entry(order.staff_entry).ships_with else None
+def _first_index(order: OrderRow) -> int | None:
+    return None if (link := link_of(order)) is None else link.first
 
 
 def find_first_order(tables: Tables, order: OrderRow) -> OrderRow | None:
     """Return the order with which an addition is shipped, or None for other orders."""
-    index = added_to(order)
+    index = _first_index(order)
     return None if index is None else tables.get(OrderRow, index)
-
-
-def is_addition(order: OrderRow) -> bool:
-    return added_to(order) is not None
-
-
-def is_exchange(order: OrderRow) -> bool:
-    return bool(order.is_follow_up and _describe(order).returned)
 
 
 def _describe(copy: OrderRow) -> ListedCopy:
@@ -144,7 +132,7 @@ def with_copies(tables: Tables, order: OrderRow) -> Order:
 
 def with_successor(tables: Tables, order: OrderRow, response: Order) -> Order:
     """Add the number of the order that has replaced ``order`` to its response."""
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         for copy in successors_of(tables, order):
             if copy.status != "cancelled":
                 return replace(response, replaced_by=copy.number)
@@ -155,13 +143,10 @@ def with_exchanges(tables: Tables, order: OrderRow, response: Order) -> Order:
     """Add the numbers of the other orders of its exchanges to an order's response."""
     if (number := find_exchanged_number(tables, order)) is not None:
         response = replace(response, exchange_for=number)
-    if order.delivery not in ("shipped", "returned"):
+    if not order.has_left:
         return response
-    numbers = [
-        copy.number
-        for copy in map(_describe, find_copies(tables, order))
-        if copy.returned and copy.number and copy.status != "cancelled"
-    ]
+    exchanges = filter(is_exchange, find_copies(tables, order))
+    numbers = [e.number for e in exchanges if e.number and e.stage != "cancelled"]
     return replace(response, exchanged_in=tuple(numbers))
 
 
@@ -202,13 +187,13 @@ def orders_of_purchase(tables: Tables, order: OrderRow) -> Iterator[OrderRow]:
 
     Each of them stands for the same purchase, so at most one may be uncancelled.
     """
-    while order.is_follow_up and _describe(order).replaces:
+    while is_replacement(order):
         order = original_of(tables, order)
     yield order
     originals = deque([order])
     while originals:
         for row in find_copies(tables, originals.popleft()):
-            if _describe(row).replaces:
+            if is_replacement(row):
                 yield row
                 originals.append(row)
 

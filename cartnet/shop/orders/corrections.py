@@ -168,9 +168,9 @@ def _correct_texts(
         lines[each.item] = replace(line, texts=encode_texts(each.texts, line.quantity))
     if tuple(lines.values()) == order.lines:
         return order
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return CANCELLED
-    if order.delivery in ("shipped", "returned"):
+    if order.has_left:
         return TEXT_SHIPPED
     if exceeds_limit([line.texts for line in lines.values()]):
         return TOO_MUCH_TEXT

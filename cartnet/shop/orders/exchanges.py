@@ -14,6 +14,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.copies import original_of
+from cartnet.shop.orders.links import is_exchange, link_of
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import ExchangeProblem, Order
 from cartnet.shop.orders.tables import ALL_ORDERS, UNSHIPPED, OrderRow, Scope
@@ -75,16 +76,16 @@ def with_problem(tables: Tables, row: OrderRow, order: Order) -> Order:
         found = _find_problems(tables, counts)
         copies = [replace(c, exchange_problem=found.get(c.id)) for c in order.copies]
         order = replace(order, copies=tuple(copies))
-        if row.status != "cancelled":
+        if row.stage != "cancelled":
             order = replace(order, unit_counts=counts.to_response())
-    if row.is_follow_up and _returned_for(order):
+    if is_exchange(row):
         order = replace(order, exchange_problem=_find_own_problem(tables, row))
     return order
 
 
 def has_problem(tables: Tables, row: OrderRow) -> bool:
     """Return whether an order is the free order of an exchange that is not settled."""
-    return bool(row.is_follow_up and _find_own_problem(tables, row))
+    return is_exchange(row) and _find_own_problem(tables, row) is not None
 
 
 def _find_own_problem(tables: Tables, free: OrderRow) -> ExchangeProblem | None:
@@ -97,7 +98,7 @@ def _find_problems(tables: Tables, counts: UnitCounts) -> dict[str, ExchangeProb
     is_paid_back = _is_purchase_undone(tables, counts.row, counts.order)
     problems = {}
     for each in counts.exchanges:
-        free, units = each.order, _returned_for(each.order)
+        free, units = each.order, each.returned
         if free.placed_at is None:
             continue
         if each.is_undone:
@@ -121,19 +122,14 @@ def _has_surplus_goods(exchange: Exchange) -> bool:
     Nothing says which new item stands for which old one, so this compares shares.
     """
     goods = sum([line.quantity for line in exchange.order.lines])
-    returned = _returned_for(exchange.order).total()
+    returned = exchange.returned.total()
     goods_left = unrefunded_units(exchange.order).total()
     return goods_left * returned > exchange.units.total() * goods
 
 
-def _returned_for(order: Order) -> Counter[str]:
-    """Return the units that came back for a free order; none for any other order."""
-    return units_by_item(order.staff_entry.returned if order.staff_entry else ())
-
-
 def _is_paid_back(order: Order) -> bool:
     """Return whether an order is cancelled, or all its money has gone back."""
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return True
     if not order.total:
         return False  # A free order has no money that could go back.
@@ -146,7 +142,8 @@ def _is_paid_back(order: Order) -> bool:
 def _is_purchase_undone(tables: Tables, row: OrderRow, order: Order) -> bool:
     """Return whether an order, or one that it was exchanged for, is repaid."""
     while not _is_paid_back(order):
-        if not (returned := _returned_for(order)):
+        link = link_of(row)
+        if link is None or not (returned := units_by_item(link.returned)):
             return False
         row = original_of(tables, row)
         order = to_response(tables, row)

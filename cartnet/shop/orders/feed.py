@@ -19,6 +19,7 @@ from cartnet.replication.replica.interfaces import Sink
 from cartnet.shop.api.call import BoundCall
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.orders import calls
+from cartnet.shop.orders.missing_state import add_state
 from cartnet.shop.orders.results import OffsetRange, OffsetRanges
 from cartnet.shop.orders.shard_ids import ShardIds
 
@@ -153,7 +154,7 @@ class OrderFeed:
             else:
                 found = _ORDERS.decode(response).orders
                 if found:
-                    return found
+                    return found if self._with_access_keys else [*map(add_state, found)]
         if shard is not None:
             raise ApiError(
                 "unavailable", "the shard does not have these events yet: try again"

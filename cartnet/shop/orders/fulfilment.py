@@ -34,6 +34,7 @@ from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.holds.reads import find_obstacles
 from cartnet.shop.orders.holds.refunded import is_paid_back
+from cartnet.shop.orders.links import is_exchange
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.return_plans import EXCHANGING, plan_cancellation
@@ -136,8 +137,8 @@ def mark(
     tables: Tables, now: int, order: OrderRow, command: MarkOrder
 ) -> CommandRejected | None:
     """Set a placed order's delivery status and tracking number."""
-    if order.status is not None:
-        return UNPAID if order.status == "unpaid" else CANCELLED
+    if not order.is_placed:
+        return UNPAID if order.stage == "unpaid" else CANCELLED
     delivery = None if command.delivery == "open" else command.delivery
     is_step = delivery not in (None, order.delivery)
     if is_step and (rejection := _check_not_blocked(tables, order)):
@@ -194,8 +195,7 @@ def _check_refunded(tables: Tables, order: OrderRow) -> CommandRejected | None:
     view, version = orders.to_response(tables, order), group.version(tables)
     if is_paid_back(order.total or 0, view.refunds):
         return ON_HOLD
-    is_exchange = view.staff_entry and view.staff_entry.returned
-    if is_exchange and not view.unrefunded_units():
+    if is_exchange(view) and not view.unrefunded_units():
         is_refused = old_rules.OPEN_EXCHANGES.is_available(version)
         return EXCHANGE_ON_HOLD if is_refused else None
     return ON_HOLD if old_rules.HOLD_LISTS.is_available(version) else None
@@ -256,9 +256,9 @@ def ship(
     is_known = _names_parcel(command, tracking_numbers(events))
     is_new = command.tracking is not None and not is_known
     was_removed = is_new and _names_parcel(command, [each.tracking for each in events])
-    if was_removed and order.delivery == "shipped":
+    if was_removed and order.stage == "shipped":
         return TRACKING_REMOVED  # A repeat must not undo a correction, and mail again.
-    ships = command.complete and order.delivery != "shipped"
+    ships = command.complete and order.stage != "shipped"
     if not (is_new or ships):
         return None
     if order.counted_changes >= (ORDER_CHANGES_MAX if ships else APP_CHANGES_MAX):
@@ -286,7 +286,7 @@ def extend_payment(
 ) -> CommandRejected | None:
     """Move an unpaid order's payment deadline to a later time."""
     hold = tables.get(HoldRow, order.log_index)
-    if order.status != "unpaid" or hold is None:
+    if order.stage != "unpaid" or hold is None:
         return NOT_UNPAID
     seconds_left = command.pay_by - group.to_wall_time(tables, now)
     grace = grace_seconds(tables, order)
@@ -315,16 +315,16 @@ def cancel(
         return PENDING
     if rejection := check_not_busy(tables, order):
         return rejection
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return orders.response_or_saga(tables, order)
-    if command.by is None and order.status != "unpaid":
+    if command.by is None and order.stage != "unpaid":
         return PLACED
     if command.by is None and is_clearing(tables, order):
         return CLEARING
     unless = command.unless or ()
-    if "shipped" in unless and order.delivery in ("shipped", "returned"):
+    if "shipped" in unless and order.has_left:
         return ALREADY_SHIPPED
-    if UNRETURNED in unless and order.delivery == "shipped":
+    if UNRETURNED in unless and order.stage == "shipped":
         return NOT_RETURNED
     if "paid" in unless and tables.get(PaymentRow, order.log_index):
         return ALREADY_PAID
@@ -358,7 +358,7 @@ def expire(tables: Tables, now: int, order: OrderRow) -> orders.OrderOrSaga:
     During a swap this does nothing. The hold stays due, so the next scan tries again.
     """
     hold = tables.get(HoldRow, order.log_index)
-    is_due = order.status == "unpaid" and hold is not None and now >= hold.ends_at
+    is_due = order.stage == "unpaid" and hold is not None and now >= hold.ends_at
     if is_due and order.pending_swap is None:
         _cancel(tables, now, order, None, _EXPIRY_NOTE, restock=True)
     return orders.response_or_saga(tables, orders.reload(tables, order))
@@ -372,7 +372,7 @@ def plan_stripe_cancellation(tables: Tables, order: OrderRow) -> ReturnPlan | No
 
     This may search a table, so call it before any write of a log entry.
     """
-    if order.status is not None or order.delivery is not None or order.tracking:
+    if order.stage != "open" or order.tracking:
         return None
     if not old_rules.REFUND_RESTOCKS.is_available(group.writers_version(tables)):
         return None
@@ -410,7 +410,7 @@ def _cancel(
     paid = tables.get(PaymentRow, order.log_index)
     if paid is not None:
         tables.put(replace(paid, due=1, is_refunding=0))
-    delivery = "returned" if order.delivery == "shipped" else order.delivery
+    delivery = "returned" if order.has_left else order.delivery
     cancelled = replace(order, status="cancelled", delivery=delivery, held_by=None)
     refunds.update_due_flag(tables, cancelled)
     record(tables, now, cancelled, "cancelled", by, reason)
@@ -457,16 +457,16 @@ def confirm_payment(
     if (rejection := _check_late_payment(tables, order, command)) is not None:
         return rejection
     placed, kind = order, "paid"
-    if order.status is None:
+    if order.is_placed:
         kind = "settled"  # The order was placed without waiting for payment.
         if old_rules.SETTLED_ORDERS.is_available(group.version(tables)):
             placed = replace(order, is_settled=1)
-    elif order.status == "unpaid":
+    elif order.stage == "unpaid":
         hold = tables.get(HoldRow, order.log_index)
         assert hold is not None, "an unpaid order has a hold"
         tables.remove(hold)
         placed = replace(order, status=None)
-    is_due = order.status == "cancelled"
+    is_due = order.stage == "cancelled"
     if is_due and command.livemode is False:
         is_due = False
         placed = refunds.add_whole_refund(tables, now, order, "done")
@@ -494,7 +494,7 @@ def _is_from_outside_provider(order: OrderRow, command: ConfirmPayment) -> bool:
     """Return whether a program reports the outside payment that an order waited for."""
     breakdown = decode_breakdown(order.breakdown)
     method = breakdown.payment_method if breakdown else None
-    is_outside = method.id == "outside" if method else order.status is not None
+    is_outside = method.id == "outside" if method else not order.is_placed
     return is_outside and command.by_kind == "token"
 
 
@@ -531,7 +531,7 @@ def _check_late_payment(
     A program is never refused, because it reports money that has really arrived.
     """
     is_by_hand = command.by_kind == "account" or command.by == OPERATOR
-    if order.status == "cancelled" and is_by_hand and not command.another_payment:
+    if order.stage == "cancelled" and is_by_hand and not command.another_payment:
         return check_not_replaced(successors_of(tables, order))
     return None
 
@@ -548,7 +548,7 @@ def confirm_refund(
     if command.refund is not None and (order.refunds or command.refund != CANCELLATION):
         return refunds.confirm(tables, now, order, command)
     paid = tables.get(PaymentRow, order.log_index)
-    if paid is None or order.status != "cancelled":
+    if paid is None or order.stage != "cancelled":
         return NOTHING_DUE
     if moves.recipient_of(tables, paid) is not None:
         return moves.ALREADY_MOVED

@@ -42,7 +42,7 @@ from cartnet.shop.orders.search.interrupted import InterruptedSearches
 from cartnet.shop.orders.search.page_search import PageSearch
 from cartnet.shop.orders.steps.runner import StepRunner
 from cartnet.shop.orders.steps.tables import awaits_email
-from cartnet.shop.orders.views import for_customer, for_download, for_packing, for_staff
+from cartnet.shop.orders.views import for_customer, for_packing, for_staff
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import MovePayment
 from cartnet.shop.refunds.history import MOVED
@@ -104,7 +104,7 @@ class OrderHandlers:
             page = orders.list_page(tables, username, args.limit, args.before)
             account = tables.get(AccountRow, username)
             return OrdersPage(
-                tuple(map(for_download, page.orders)),
+                page.orders,
                 page.next,
                 missing_shards=() if account is None else names_of(account),
             )
@@ -272,8 +272,8 @@ class OrderHandlers:
         now = dispatcher.environment.clock.seconds()
         with self._searches.resume(order_filter, new, now) as search:
             page = await search.run(partial(dispatcher.read_linearizable, context))
-        view = for_packing if order_filter.as_packer else for_staff
-        return calls.FoundOrders(tuple(map(view, page.orders)), page.next)
+        found = map(for_packing, page.orders) if order_filter.as_packer else page.orders
+        return calls.FoundOrders(tuple(found), page.next)
 
     async def _list_events(
         self, context: RequestContext[calls.ListEventsArgs]

@@ -32,6 +32,7 @@ from cartnet.shop.orders.commands import IssueInvoice, StoreLegacyDocuments
 from cartnet.shop.orders.copies import find_exchanged_number
 from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.fulfilment import CANCELLED
+from cartnet.shop.orders.links import is_exchange
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.rules import reload
@@ -95,28 +96,27 @@ def write_due(
 
 
 def _is_invoice_due(tables: Tables, order: OrderRow, view: Order) -> bool:
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return False
     is_paid = view.payment is not None and order.invoice_at == "payment"
-    is_shipped = order.delivery in ("shipped", "returned")
     if view.total == 0 and _gets_exchange_invoice(tables, view):
         # Refunding free goods moves no money, so no credit note needs an invoice.
-        return (is_paid or is_shipped) and bool(view.unrefunded_units())
-    return is_paid or is_shipped or bool(view.refunds)
+        return (is_paid or order.has_left) and bool(view.unrefunded_units())
+    return is_paid or order.has_left or bool(view.refunds)
 
 
 def _has_become_real(
     order: OrderRow, view: Order, existing: Sequence[Document]
 ) -> bool:
     """Return whether real money has arrived for a trial order with a test invoice."""
-    if not order.is_trial or order.status == "cancelled" or view.refunds:
+    if not order.is_trial or order.stage == "cancelled" or view.refunds:
         return False
     return existing[-1].test and not view.counts_as_test()
 
 
 def _gets_exchange_invoice(tables: Tables, view: Order) -> bool:
     """Return whether an order is an exchange, and its invoice can say so."""
-    if view.staff_entry is None or not view.staff_entry.returned:
+    if not is_exchange(view):
         return False
     return old_rules.EXCHANGE_INVOICES.is_available(group.writers_version(tables))
 
@@ -133,7 +133,7 @@ def issue(
     existing = _documents_of(tables, order)
     if existing and not command.replace:
         return None
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return CANCELLED
     view, at = to_response(tables, order), group.to_wall_time(tables, now)
     if not existing:
@@ -204,7 +204,7 @@ def store_legacy(
     order = replace(order, invoice_at="payment")
     tables.put(order)
     view = to_response(tables, order)
-    if order.status == "cancelled" and view.payment is None and not view.refunds:
+    if order.stage == "cancelled" and view.payment is None and not view.refunds:
         return
     country, region = _legacy_place(view, command)
     number = str(view.number or view.id)
@@ -266,7 +266,7 @@ def _new_invoice(
         if view.total == 0 and view.refunds:
             invoice = _without_refunded_units(invoice, view)
     dates = view.expected_dates()
-    is_prepaid = view.payment or order.status == "unpaid" or order.invoice_days
+    is_prepaid = view.payment or order.stage == "unpaid" or order.invoice_days
     if dates and is_prepaid and documents.invoices_in_advance(tables):
         return replace(invoice, expected_on=max(dates))
     return invoice
@@ -403,7 +403,7 @@ def _uncredited(
     """
     rows = history.rows_of(tables, order)
     refunded = [history.credit_of(row) for row in rows]
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         refunded.append(history.refundable(order, rows).everything())
     units: Counter[str] = Counter()
     amounts: Counter[str] = Counter()

@@ -43,7 +43,7 @@ def move_to_cart(
 ) -> fulfilment.CancelResult:
     """Cancel an order for its customer and fill their cart, or do neither."""
     command = replace(command, reason=MOVED_TO_CART_NOTE)
-    if order.status != "unpaid":
+    if order.stage != "unpaid":
         return fulfilment.cancel(tables, index, now, order, command, order.username)
     session = tables.get(PaymentSessionRow, order.log_index)
     if session is not None and session.is_open:

@@ -14,6 +14,7 @@ from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, events
+from cartnet.shop.orders.links import link_of
 from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
@@ -59,18 +60,17 @@ def assign(tables: Tables, order: OrderRow, entry: StaffEntry) -> OrderRow:
         if account is None or account.created_at != entry.account.created_at:
             return order
         return replace(order, username=account.username, key=None, assigned_by=BY_STAFF)
-    if order.copied_from is None or not are_available(tables):
+    if (link := link_of(order)) is None or not are_available(tables):
         return order
-    original = tables.get(OrderRow, order.copied_from)
+    original = tables.get(OrderRow, link.original)
     if original is None or original.placed_at is None:
         return order  # A plain copy can name an order that is still pending.
-    is_linked = order.is_follow_up or entry.ships_with
     is_same_customer = _have_same_email(order, original) or (
-        is_linked and _suits_account(tables, order, original.username)
+        link.is_dependent and _suits_account(tables, order, original.username)
     )
     if original.username == GUEST_PREFIX or not is_same_customer:
         return order
-    assigned_by = original.assigned_by or (None if is_linked else BY_STAFF)
+    assigned_by = original.assigned_by or (None if link.is_dependent else BY_STAFF)
     return replace(order, username=original.username, key=None, assigned_by=assigned_by)
 
 

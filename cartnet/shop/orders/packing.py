@@ -75,10 +75,8 @@ def build_readable_condition(tables: Tables, now: int) -> tuple[str, list[Any]]:
 
 def is_changeable(tables: Tables, now: int, order: OrderRow) -> bool:
     """Return whether an order is placed, and is unshipped or was shipped recently."""
-    if order.shown_status != "placed":
-        return False
-    if order.delivery != "shipped":
-        return order.delivery in (None, "packed")
+    if order.stage != "shipped":
+        return order.is_in_packing
     condition = f"order_index = ? AND {_IS_SHIPMENT_SINCE}"
     since = _earliest_shipment(tables, now)
     return bool(tables.select(OrderEventRow, condition, order.log_index, since))
@@ -93,7 +91,7 @@ def check_step(
 ) -> CommandRejected | None:
     """Refuse a return, a step back from ``shipped``, and a step past any hold."""
     delivery = command.delivery if isinstance(command, MarkOrder) else "shipped"
-    is_undone = order.delivery == "shipped" and delivery != "shipped"
+    is_undone = order.stage == "shipped" and delivery != "shipped"
     if is_undone or delivery == "returned":
         return _STEP_FORBIDDEN
     return _HELD if delivery != "open" and find_obstacles(tables, order) else None

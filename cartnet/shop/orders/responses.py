@@ -21,7 +21,7 @@ from cartnet.shop.orders.results import (
     Order,
     Paid,
     ShownLine,
-    StaffEntry,
+    decode_entry,
 )
 from cartnet.shop.orders.swap_history.reads import as_before, done_swaps, with_swaps
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
@@ -45,7 +45,6 @@ from cartnet.shop.visits.sources import decode_source
 _PREFETCHED_ORDERS_MAX: Final = 1_024
 
 _decode_seller = msgspec.json.Decoder(Seller).decode
-decode_entry = msgspec.json.Decoder(StaffEntry).decode
 
 
 def prefetch(tables: Tables, orders: Sequence[OrderRow]) -> None:
@@ -216,7 +215,7 @@ def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
         if order.test and paid.livemode:
             order = replace(order, test=False)
         whole_refund = None
-        if row.status == "cancelled":
+        if row.stage == "cancelled":
             refunds = refunds or [history.of_cancellation(tables, row, paid, changes)]
             statuses = {refund.status for refund in refunds if refund.amount}
             statuses = statuses or {refunds[0].status}

@@ -14,6 +14,7 @@ from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.carts.texts import Texts
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.documents.results import DocumentSummary
+from cartnet.shop.orders.stages import Stage, Staged
 from cartnet.shop.pricing.results import ShippingOption, Tax
 from cartnet.shop.refunds.results import Dispute, Refund
 from cartnet.shop.sessions.users import AccountIdentity
@@ -265,6 +266,9 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
         return self.sold_units if self.restock_returned else ()
 
 
+decode_entry: Final = msgspec.json.Decoder(StaffEntry).decode
+
+
 class ExchangeProblem(msgspec.Struct, frozen=True):
     """A disagreement between the two orders of an exchange.
 
@@ -376,7 +380,50 @@ class ListedCopy(msgspec.Struct, frozen=True, omit_defaults=True):
     restock_returned: bool = False
 
 
-class Order(msgspec.Struct, frozen=True, omit_defaults=True):
+PaymentStatus = Literal[
+    "paid", "clearing", "awaited", "on_delivery", "on_invoice", "none"
+]
+
+
+class OrderState(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A summary of where an order stands. Empty fields are omitted.
+
+    :ivar stage: ``cancelled`` for any cancelled order, even if its goods have come
+        back. Otherwise it is the ``status`` until the order is placed, and then the
+        ``delivery``.
+    :ivar has_left: Whether the goods were shipped or handed over, even if they have
+        come back since.
+    :ivar payment: ``paid`` once a payment is recorded, even if it has been refunded.
+        An ``unpaid`` order's is ``awaited``, or ``clearing`` while Stripe has yet to
+        decide. A placed order can be owed ``on_delivery`` or ``on_invoice``. It is
+        ``none`` if nothing is paid and nothing is expected, as for a cancelled order.
+        A packer gets only ``on_delivery``.
+    :ivar to_pay: The amount that the customer owes, if ``payment`` is ``awaited``,
+        ``on_delivery`` or ``on_invoice``.
+    :ivar to_refund: The sum of the ``refunds`` that are ``due``. Look at each before
+        you pay it, because it may be disputed, or be for a test payment.
+    :ivar to_ship: The unrefunded units by item, until the order leaves or is cancelled.
+        Only staff see it.
+    :ivar link: ``copy``, ``replacement``, ``exchange`` or ``addition``, if staff copied
+        the order from another. Only staff see it.
+    :ivar actions: The actions that the order's state allows, whatever the caller's
+        rights. A customer's are ``pay`` and ``cancel``. Staff's are
+        ``confirm_payment``, ``extend_payment``, ``pack``, ``unpack``, ``ship``,
+        ``edit_tracking``, ``edit``, ``refund``, ``exchange`` and ``cancel``. Check
+        ``shipping_holds`` before you ship. Ignore an action that you do not know.
+    """
+
+    stage: Stage
+    has_left: bool = False
+    payment: PaymentStatus | None = None
+    to_pay: int = 0
+    to_refund: int = 0
+    to_ship: dict[str, int] = {}
+    link: str | None = None
+    actions: tuple[str, ...] = ()
+
+
+class Order(msgspec.Struct, Staged, frozen=True, omit_defaults=True):
     """An order, with its lines, amounts, payment and history.
 
     :ivar id: The identifier that calls take as ``order``. People use ``number``
@@ -499,6 +546,9 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar due_at: The time at which the payment on invoice is due. It is set by the
         first shipment, handover or invoice of the unpaid order, and never changes. An
         order that is still unpaid 24 hours later is overdue.
+    :ivar state: The order's stage, what is still owed, and what the caller can do next.
+        It is derived from the other fields, and can be absent while the shop is being
+        upgraded from release 0.14.0.
     """
 
     id: str
@@ -561,6 +611,7 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     unit_counts: tuple[UnitCount, ...] = ()
     invoice_days: int | None = None
     due_at: int | None = None
+    state: OrderState | None = None
 
     def counts_as_test(self) -> bool:
         """Return whether it is a test order, or was paid in Stripe's test mode."""
@@ -599,19 +650,10 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
             return default
         return Currency(self.currency, self.decimals)
 
-    def due_on_delivery(self) -> int:
-        """Return the amount that the customer has yet to pay on delivery or pickup."""
-        method = self.payment_method
-        is_due = method and method.id == "on_delivery" and self.payment is None
-        return (self.total or 0) if is_due else 0
-
-    def due_on_invoice(self) -> int:
-        """Return the amount that the customer has yet to pay on invoice."""
-        is_due = self.invoice_days and self.status == "placed" and self.payment is None
-        return (self.total or 0) if is_due else 0
-
     def unrefunded_units(self) -> list[tuple[ShownLine, int]]:
         """Return each line that is not wholly refunded, with its remaining units."""
+        if not self.refunds:
+            return [(line, line.quantity) for line in self.lines]
         left = Counter({line.item: line.quantity for line in self.lines})
         for refund in self.refunds:
             left.subtract({line.item: line.quantity for line in refund.lines})

@@ -23,6 +23,7 @@ from cartnet.shop.orders import calls, packing, views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
 from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.merged_pages import Page, merge_pages, read_in_shares
+from cartnet.shop.orders.missing_state import add_state
 from cartnet.shop.orders.results import Order, PlacedOrder, as_placed
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.refunds import calls as refund_calls
@@ -180,7 +181,10 @@ class OrderRoutes:
             shard = await self._ids.of_order(order, deadline)
             page = await send(shard.call, search, resend=True, deadline=deadline)
             found = [each for each in page.orders if each.id == order]
-            return found[0] if found else UNKNOWN.raise_()
+            if not found:
+                UNKNOWN.raise_()
+            # The view adds the state, if the shard lacks `versions.ORDER_STATE`.
+            return found[0] if found[0].state else views.for_packing(found[0])
 
     async def _forward_for_packer(
         self,
@@ -307,9 +311,9 @@ def _encode(response: dict[str, object]) -> msgspec.Raw:
 
 async def _find_in(shard: Client, filters: dict[str, Any], deadline: float) -> Page:
     search = calls.FIND_ORDERS(**filters)
-    return _PAGE.decode(
-        await send_raw(shard.call, search, resend=True, deadline=deadline)
-    )
+    found = await send_raw(shard.call, search, resend=True, deadline=deadline)
+    page = _PAGE.decode(found)
+    return Page([*map(add_state, page.orders)], page.next)
 
 
 async def _find_in_shares(

@@ -26,9 +26,9 @@ from cartnet.shop.orders import contacts, owners
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.copies import with_additions, with_exchanges, with_successor
 from cartnet.shop.orders.due_dates import with_due_date
-from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.links import kind_of_entry
 from cartnet.shop.orders.responses import to_response as to_response
-from cartnet.shop.orders.results import Order, Orders, StaffEntry
+from cartnet.shop.orders.results import Order, Orders, StaffEntry, decode_entry
 from cartnet.shop.orders.tables import (
     PREORDER_HOLDER,
     HoldRow,
@@ -38,6 +38,7 @@ from cartnet.shop.orders.tables import (
     PaymentRow,
     ShardCountersRow,
 )
+from cartnet.shop.orders.views import for_download
 from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.order_prices import encode_breakdown
 from cartnet.shop.pricing.results import Choice
@@ -75,7 +76,7 @@ def find(tables: Tables, username: str | None, order: str) -> Order | None:
 
 
 def list_page(tables: Tables, username: str, limit: int, before: str | None) -> Orders:
-    """Return up to ``limit`` of a user's orders, newest first, within one response.
+    """Return up to ``limit`` of a user's orders as she sees them, newest first.
 
     :param before: The previous page's ``next``, or None for the first page. That order
         itself need not exist any more.
@@ -99,7 +100,8 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
     )
     indexes = [row[0] for row in tables.cursor.fetchall()]
     page = page_by_size(
-        to_response(tables, _existing_row(tables, index)) for index in indexes[:limit]
+        for_download(to_response(tables, _existing_row(tables, index)))
+        for index in indexes[:limit]
     )
     assert page or not indexes, "one order always fits"
     return Orders(tuple(page), page[-1].id if len(page) < len(indexes) else None)
@@ -116,7 +118,10 @@ def has_bought(tables: Tables, username: str) -> bool:
 
 
 def page_by_size(found: Iterable[Order]) -> list[Order]:
-    """Return as many orders from the start of ``found`` as fit in one response."""
+    """Return as many orders from the start of ``found`` as fit in one response.
+
+    Apply their view first, because it adds ``state``.
+    """
     page: list[Order] = []
     bytes_left = ORDERS_PAGE_BYTES_MAX
     for order in found:
@@ -348,7 +353,7 @@ def place(
         elif entry.paid_by:
             reference, payment_seconds = entry.reference or entry.paid_by, 0
         elif payment_seconds and (
-            entry.ships_with
+            kind_of_entry(entry) == "addition"
             or old_rules.STAFF_PAYMENT_TIME.is_available(group.version(tables))
         ):
             payment_seconds = max(payment_seconds, _STAFF_PAYMENT_SECONDS)

@@ -61,13 +61,13 @@ def status_sql(tables: Tables, scope: Scope = ALL_ORDERS) -> str:
 def status_of(order: Order) -> Status:
     """Return an order's status, as :func:`status_sql` computes it in a query."""
     total, method = order.total or 0, order.payment_method
-    if order.status == "cancelled" or order.delivery == "returned":
+    if order.stage in ("cancelled", "returned"):
         paid = [r for r in order.refunds if r.status == "done" and not r.not_owed]
         return "refunded" if 0 < total <= sum(r.amount for r in paid) else "cancelled"
-    if order.delivery == "shipped":
+    if order.stage == "shipped":
         return "completed"
     holds = holds_of(order)
-    if order.status == "unpaid":
+    if order.stage == "unpaid":
         # Apps book an order on hold as a sale, which an unpaid pre-order is not.
         has_holder = any(hold.kind == "holder" for hold in holds)
         is_transfer = method is not None and method.id == "bank_transfer"

@@ -8,6 +8,7 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
 from cartnet.shop.machines.callers import CallerId
+from cartnet.shop.orders.stages import Staged
 
 NOT_INDEXED: Final = (
     "(lookup_revision <= changes + documents"
@@ -181,7 +182,7 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
     ),
     kept=lambda order: order is not None and order.placed_at is None,
 )
-class OrderRow(msgspec.Struct, frozen=True, gc=False):
+class OrderRow(msgspec.Struct, Staged, frozen=True, gc=False):
     """An order. It is pending while ``placed_at`` is null.
 
     :ivar log_index: The log index of its ``begin_checkout``.

@@ -18,7 +18,8 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import events
-from cartnet.shop.orders.copies import find_copies, is_exchange
+from cartnet.shop.orders.copies import find_copies
+from cartnet.shop.orders.links import is_exchange
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.results import ExchangedUnits, Order, StaffEntry, UnitCount
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
@@ -58,15 +59,20 @@ class Exchange(NamedTuple):
         return self.order.staff_entry
 
     @property
+    def returned(self) -> Counter[str]:
+        """The original's units that came back."""
+        return units_by_item(self.entry.returned)
+
+    @property
     def units(self) -> Counter[str]:
         """The returned units that no refund has named."""
-        return units_by_item(self.entry.returned) - self.refunded
+        return self.returned - self.refunded
 
     @property
     def is_undone(self) -> bool:
         """True if the customer gets or keeps nothing of the free order."""
         free = self.order
-        is_gone = free.status == "cancelled" or free.delivery == "returned"
+        is_gone = free.stage in ("cancelled", "returned")
         return is_gone or not free.unrefunded_units()
 
     def has_accepted(self, reason: str) -> bool:
@@ -98,7 +104,7 @@ def count_if_exchanged(tables: Tables, row: OrderRow) -> UnitCounts | None:
 
     This searches a table, so call it before any write of a log entry.
     """
-    if row.status is not None or not is_counting(tables):
+    if row.stage in ("unpaid", "cancelled") or not is_counting(tables):
         return None
     has_exchanges = any(map(is_exchange, find_copies(tables, row)))
     return UnitCounts(tables, row) if has_exchanges else None
@@ -209,8 +215,8 @@ class UnitCounts:
             if plan is None or plan.exchange is None:
                 sold = refund.lines if plan is None else plan.sold
                 yield units_by_item(refund.lines), units_by_item(sold)
-        for entry in [each.entry for each in self.exchanges]:
-            yield units_by_item(entry.returned), units_by_item(entry.sold_units)
+        for each in self.exchanges:
+            yield each.returned, units_by_item(each.entry.sold_units)
 
     def _replay_debts(self) -> tuple[dict[str, Counter[str]], Counter[str]]:
         """Return the debts, oldest first, and the units of them that were settled.
@@ -250,7 +256,7 @@ class UnitCounts:
             index = each.row.log_index
             own = self._tables.select(OrderEventRow, events.BY_ORDER, index)
             if own and each.entry.returned_sold is None:
-                yield _DebtChange(own[0].number, units_by_item(each.entry.returned))
+                yield _DebtChange(own[0].number, each.returned)
             if each.is_undone:
                 ends = [e for e in own if e.what in ("cancelled", "returned")]
                 refunded = [e for e in own if e.what == "refund_done"]

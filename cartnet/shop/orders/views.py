@@ -1,7 +1,7 @@
 """The parts of an order that each audience may see.
 
-Every response passes through one of these functions. Only the mail sender reads whole
-orders.
+Every response passes through one of these functions, which also give it the ``state``
+for its audience. Only the mail sender reads whole orders.
 """
 
 from typing import Final
@@ -19,6 +19,7 @@ from cartnet.shop.orders.results import (
     ShownLine,
     StaffEntry,
 )
+from cartnet.shop.orders.state import customer_state_of, packer_state_of, state_of
 from cartnet.shop.pricing.results import ShippingOption
 from cartnet.shop.refunds.disputes import remove_disputes
 from cartnet.shop.refunds.results import Refund, RefundedLine
@@ -40,6 +41,7 @@ def for_download(order: Order) -> Order:
 
     The source stays, because it belongs in a copy of the customer's personal data.
     """
+    order = replace(order, state=customer_state_of(order))
     if entry := order.staff_entry:
         masked = StaffEntry(STAFF, entry.paid_by, entry.handed_over)
         order = replace(order, staff_entry=masked)
@@ -83,7 +85,7 @@ def for_staff(order: Order) -> Order:
     A staff member could otherwise keep using the link after losing their rights.
     """
     additions = tuple([replace(each, access_key=None) for each in order.additions])
-    return replace(order, access_key=None, additions=additions)
+    return replace(order, access_key=None, additions=additions, state=state_of(order))
 
 
 def for_payments(order: Order) -> Order:
@@ -119,6 +121,7 @@ def for_payments(order: Order) -> Order:
         tracking=None,
         tracking_numbers=(),
         changes=tuple(changes),
+        state=replace(state_of(order), to_ship={}, link=None, actions=()),
     )
 
 
@@ -129,7 +132,8 @@ def for_packing(order: Order) -> Order:
     The only amounts are the one to collect on delivery and, until the order is shipped,
     the value of its goods, which a customs form needs.
     """
-    due, has_prices = order.due_on_delivery(), order.delivery != "shipped"
+    state = packer_state_of(order)
+    due, has_prices = state.to_pay, order.stage != "shipped"
     contact, method = order.contact, order.shipping_method
     return Order(
         order.id,
@@ -163,6 +167,7 @@ def for_packing(order: Order) -> Order:
         added_to=order.added_to,
         addition_to=order.addition_to,
         additions=tuple([ListedAddition(a.id, a.number) for a in order.additions]),
+        state=state,
     )
 
 

@@ -11,7 +11,8 @@ import msgspec
 
 from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
-from cartnet.shop.orders.responses import decode_entry, stored_currency
+from cartnet.shop.orders.responses import stored_currency
+from cartnet.shop.orders.results import decode_entry
 from cartnet.shop.orders.tables import (
     IS_TEST_ORDER,
     IS_TEST_PAYMENT,

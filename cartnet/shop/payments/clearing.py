@@ -82,4 +82,4 @@ def _fail(
 
 
 def _hold_of_unpaid(tables: Tables, order: OrderRow) -> HoldRow | None:
-    return tables.get(HoldRow, order.log_index) if order.status == "unpaid" else None
+    return tables.get(HoldRow, order.log_index) if order.stage == "unpaid" else None

@@ -12,6 +12,7 @@ from cartnet.replication.client.interfaces import Client
 from cartnet.shop.api.sender import send
 from cartnet.shop.orders.calls import FIND_ORDERS
 from cartnet.shop.orders.contacts import fold_email
+from cartnet.shop.orders.links import link_of
 from cartnet.shop.orders.results import Order
 from cartnet.shop.refunds.history import MOVED
 
@@ -42,7 +43,7 @@ async def check_target(
     paid = [
         target
         for target in found
-        if target.status == "placed" and target.payment
+        if target.is_placed and target.payment
         if order.counts_as_test() or not target.counts_as_test()
     ]
     if not paid:
@@ -53,11 +54,11 @@ async def check_target(
 
 def _is_related(order: Order, target: Order) -> bool:
     """Return whether a target is an order's copy, or has its total or its buyer."""
-    is_copy = target.staff_entry and target.staff_entry.copied_from == order.id
+    is_copy = (link := link_of(target)) is not None and link.original == order.id
     email = _email_of(order)
     has_same_email = email is not None and email == _email_of(target)
     has_same_buyer = has_same_email or order.user == target.user
-    return bool(is_copy) or has_same_buyer or order.total == target.total
+    return is_copy or has_same_buyer or order.total == target.total
 
 
 def _email_of(order: Order) -> str | None:

@@ -229,7 +229,7 @@ def _mismatch(payment: Payment, order: Order | None) -> calls.UnmatchedReason | 
     if order is None:
         return "unknown_order"
     is_repeat = is_paid_by(order, payment.reference) and not payment.is_another
-    if order.status == "pending" or is_repeat:
+    if order.stage == "pending" or is_repeat:
         return None
     if order.payment is not None:
         return "already_paid"

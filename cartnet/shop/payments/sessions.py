@@ -77,7 +77,7 @@ def open_session(
     If another is open already, that one is returned, and the new one must not be used.
     """
     hold = tables.get(HoldRow, order.log_index)
-    if order.status != "unpaid" or hold is None or order.breakdown is None:
+    if order.stage != "unpaid" or hold is None or order.breakdown is None:
         return NOT_PAYABLE
     if now >= hold.ends_at - grace_seconds(tables, order):
         return NOT_PAYABLE
@@ -112,5 +112,5 @@ def close_session(
         return
     tables.put(replace(session, is_open=0, is_clearing=0, action=None))
     hold = tables.get(HoldRow, order.log_index)
-    if order.status == "unpaid" and hold is not None:
+    if order.stage == "unpaid" and hold is not None:
         tables.put(replace(hold, ends_at=hold.ends_at - SESSION_GRACE_SECONDS))

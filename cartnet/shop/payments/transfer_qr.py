@@ -9,6 +9,7 @@ import segno
 from cartnet.base.i18n import pgettext, use_language
 from cartnet.shop.addresses.model import EU_COUNTRIES
 from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.state import is_owed_on_invoice
 from cartnet.shop.settings.model import Settings
 from cartnet.shop.settings.seller_fields import is_in_bank_details
 
@@ -31,7 +32,7 @@ def transfer_reference(settings: Settings, order: Order) -> str:
 def transfer_code(settings: Settings, order: Order) -> segno.QRCode | None:
     """Return the code for an order that awaits a transfer in euros, if it has one."""
     method = order.payment_method
-    is_owed = order.status == "unpaid" or order.due_on_invoice()
+    is_owed = order.stage == "unpaid" or is_owed_on_invoice(order)
     if not is_owed or method is None or method.id != "bank_transfer":
         return None
     if order.currency != "EUR" or order.decimals is None:

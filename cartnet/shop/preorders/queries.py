@@ -163,7 +163,7 @@ def _find_dates(
 
 def _is_paying_by_card(tables: Tables, order: OrderRow) -> bool:
     """Return whether a customer has checked out, but not finished on Stripe's page."""
-    if order.status != "unpaid" or order.staff_entry:
+    if order.stage != "unpaid" or order.staff_entry:
         return False
     breakdown = decode_breakdown(order.breakdown)
     method = breakdown.payment_method if breakdown else None

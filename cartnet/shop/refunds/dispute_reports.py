@@ -136,7 +136,7 @@ def _credit_lost_fees(
     This applies only to a cancelled order, because staff can no longer refund it.
     """
     has_fees = any(history.credit_of(r).fee for r in history.rows_of(tables, order))
-    if order.status != "cancelled" or not has_fees:
+    if order.stage != "cancelled" or not has_fees:
         return order
     lost = refunds.remainder_of(tables, order)
     if lost.amount == 0:

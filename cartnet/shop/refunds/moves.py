@@ -14,7 +14,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.events import changes, record
-from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.results import decode_entry
 from cartnet.shop.orders.tables import OrderRow, PaymentRow
 from cartnet.shop.refunds.commands import MovePayment
 from cartnet.shop.refunds.history import MOVED

@@ -98,7 +98,7 @@ def undo_lost_restocks(
         if order is not None and (
             index in restocked_in_part
             or restocks.of_cancellation(order).refund is not None
-            or (order.status != "cancelled" and cancels_by_refund(shard.objects, order))
+            or (order.stage != "cancelled" and cancels_by_refund(shard.objects, order))
         ):
             whole = objects.get(RestockRow, (shard_id, index))
             assert whole is not None, "the query just returned this restock"

@@ -81,7 +81,7 @@ def _describe(order: OrderRow, refund: int, plan: ReturnPlan) -> RestockBegun:
 
 def find_pending(tables: Tables, order: OrderRow) -> RestockBegun | None:
     """Return the latest of an order's restocks that the inventory may not have yet."""
-    if order.status == "cancelled" and tables.get(HoldRow, order.log_index):
+    if order.stage == "cancelled" and tables.get(HoldRow, order.log_index):
         return of_cancellation(order)
     rows = [row for row in history.rows_of(tables, order) if row.restock == "pending"]
     return of_refund(order, rows[-1]) if rows else None
@@ -113,7 +113,7 @@ def finish(tables: Tables, order: OrderRow, refund: int | None) -> None:
     """Record that the inventory has restocked a refund's or a cancellation's lines."""
     if refund == of_cancellation(order).refund:
         hold = tables.get(HoldRow, order.log_index)
-        if hold is not None and order.status == "cancelled":
+        if hold is not None and order.stage == "cancelled":
             tables.remove(hold)
     elif refund is not None:
         row = tables.get(RefundRow, (order.log_index, refund))

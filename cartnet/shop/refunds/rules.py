@@ -86,7 +86,7 @@ def refund(
     plan: ReturnPlan | None = None,
 ) -> CommandRejected | None:
     """Refund a part of a placed order, or return the reason for rejecting that."""
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return CANCELLED
     if not _is_charged(tables, order):
         return NOT_CHARGED
@@ -121,7 +121,7 @@ def _is_being_refunded(tables: Tables, order: OrderRow) -> bool:
 
 def _is_charged(tables: Tables, order: OrderRow) -> bool:
     """Return whether an order is paid, or belongs to a shop that tracks no payments."""
-    if order.status == "unpaid":
+    if order.stage == "unpaid":
         return False
     breakdown = decode_breakdown(order.breakdown)
     if breakdown is None or breakdown.payment_method is None:
@@ -275,7 +275,7 @@ def add_whole_refund(
 def store_cancellation_refund(tables: Tables, now: int, order: OrderRow) -> OrderRow:
     """Store the refund of a cancelled order's whole payment, unless already stored."""
     payment = tables.get(PaymentRow, order.log_index)
-    if order.status != "cancelled" or order.refunds or payment is None:
+    if order.stage != "cancelled" or order.refunds or payment is None:
         return order
     return add_whole_refund(tables, now, order, "due" if payment.due else "done")
 
@@ -290,7 +290,7 @@ def update_due_flag(tables: Tables, order: OrderRow) -> None:
         owed = [
             row.amount for row in history.rows_of(tables, order) if row.status == "due"
         ]
-        is_due = order.status == "cancelled" and sum(owed) == payment.amount > 0
+        is_due = order.stage == "cancelled" and sum(owed) == payment.amount > 0
         tables.put(replace(payment, due=int(is_due)))
 
 

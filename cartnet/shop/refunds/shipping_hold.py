@@ -28,7 +28,7 @@ _EVENT_KINDS: Final = ("refunding", "refunding_ended", "cancelled")
 def update(tables: Tables, now: int, order: OrderRow, *, is_refunding: bool) -> None:
     """Put an unshipped order on hold, or release it."""
     payment = tables.get(PaymentRow, order.log_index)
-    is_refunding &= order.status is None and order.delivery in (None, "packed")
+    is_refunding &= order.is_in_packing
     if payment is not None and payment.is_refunding != is_refunding:
         tables.put(replace(payment, is_refunding=int(is_refunding)))
         kind = "refunding" if is_refunding else "refunding_ended"

@@ -194,8 +194,7 @@ def _record_outside_refund(
 def _should_cancel(tables: Tables, order: OrderRow, unrefunded: int) -> bool:
     return (
         unrefunded == 0
-        and order.status is None
-        and order.delivery in (None, "packed")
+        and order.is_in_packing
         and old_rules.REFUND_CANCELS.is_available(group.version(tables))
     )
 

@@ -6,7 +6,8 @@ from cartnet.base.limits import ADDITIONS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.orders.copies import find_additions, is_addition, with_addition
+from cartnet.shop.orders.copies import find_additions, with_addition
+from cartnet.shop.orders.links import is_addition
 from cartnet.shop.orders.tables import OrderRow
 
 CANCELLED: Final = stored_rejection(
@@ -35,9 +36,9 @@ TOO_MANY: Final = stored_rejection(
 
 def check(tables: Tables, original: OrderRow) -> CommandRejected | None:
     """Return the reason why an order can get no addition, or None if it can."""
-    if original.status == "cancelled":
+    if original.stage == "cancelled":
         return CANCELLED
-    if original.delivery in ("shipped", "returned"):
+    if original.has_left:
         return SHIPPED
     if is_addition(original):
         return IS_ADDITION

@@ -21,6 +21,7 @@ from cartnet.shop.carts.texts import (
 )
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.orders.links import is_exchange
 from cartnet.shop.orders.results import Order, ShownLine
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.pricing.shipping import methods_serving
@@ -79,7 +80,7 @@ class Drafter:
             arguments["discount_code"] = original.discount_code
         self._drop_unfit_method(arguments)
         obstacle = None
-        if original.status == "cancelled" and not (obstacle := self._find_obstacle()):
+        if original.stage == "cancelled" and not (obstacle := self._find_obstacle()):
             arguments |= self._successor_arguments()
         if original.invoice_days and self.may_charge and "paid" not in arguments:
             arguments["invoice_days"] = original.invoice_days
@@ -95,10 +96,10 @@ class Drafter:
 
     @property
     def _keeps_amounts(self) -> bool:
-        original, entry = self.original, self.original.staff_entry
+        original = self.original
         # The first order still holds the money for a cancelled exchange, and is marked
         # as owing a refund. A free copy would give the buyer the goods as well.
-        if original.status == "cancelled" and entry and entry.returned:
+        if original.stage == "cancelled" and is_exchange(original):
             return False
         return self.may_charge and follow_ups.is_in_currency(original, self.currency)
 
@@ -153,7 +154,7 @@ class Drafter:
                 line["price"] = 0
             self._set_shipping_price(arguments, 0)
             arguments |= {"returned": returned, "expected_total": 0}
-        elif self.original.staff_entry and self.original.staff_entry.returned:
+        elif is_exchange(self.original):
             raise ApiError(
                 "conflict",
                 "This needs a refund, but this order is an exchange, and holds no"

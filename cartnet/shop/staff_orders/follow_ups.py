@@ -13,6 +13,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.copies import check_not_replaced
+from cartnet.shop.orders.links import is_exchange
 from cartnet.shop.orders.results import Order
 from cartnet.shop.refunds.history import CANCELLATION, MOVED
 from cartnet.shop.refunds.moves import ALREADY_MOVED
@@ -68,9 +69,9 @@ def is_in_currency(order: Order, currency: Currency) -> bool:
 
 def check_replacement(original: Order, currency: Currency) -> CommandRejected | None:
     """Return the reason why an order can get no successor, or None if it can."""
-    if original.status != "cancelled":
+    if original.stage != "cancelled":
         return NOT_CANCELLED
-    if original.staff_entry is not None and original.staff_entry.returned:
+    if is_exchange(original):
         return IS_EXCHANGE
     if (rejection := check_not_replaced(original.copies)) is not None:
         return rejection
@@ -90,7 +91,7 @@ def check_exchange(
     original: Order, returned: Iterable[RequestedLine]
 ) -> CommandRejected | None:
     """Return the reason why units cannot be exchanged, or None if they can."""
-    if original.delivery != "shipped":
+    if original.stage != "shipped":
         return NOT_SHIPPED
     left = _count_exchangeable(original)
     if any(line.quantity > left[line.item] for line in returned):

@@ -20,7 +20,8 @@ from cartnet.shop.checkout.stock_corrections import (
 )
 from cartnet.shop.checkout.tables import AllocationRow, ExchangeRestockRow
 from cartnet.shop.checkout.units import encode_units, sum_rows, to_rows
-from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.copies import original_of
+from cartnet.shop.orders.results import decode_entry
 from cartnet.shop.orders.tables import OrderRow
 
 _HAS_EXCHANGES: Final = (
@@ -71,12 +72,11 @@ def _returned_units(
     returned: defaultdict[int, Counter[str]] = defaultdict(Counter)
     for order in shard.objects.select(OrderRow, "is_follow_up = 1"):
         assert order.staff_entry is not None, "only staff make exchanges"
-        assert order.copied_from is not None, "an exchange has an original"
         entry, key = decode_entry(order.staff_entry), (shard_id, order.log_index)
         is_allocated = inventory.objects.get(AllocationRow, key) is not None
         if entry.restocked_units and (is_allocated or order.placed_at is not None):
             units = {line.item: line.quantity for line in entry.restocked_units}
-            returned[order.copied_from].update(units)
+            returned[original_of(shard.objects, order).log_index].update(units)
     return returned
 
 

@@ -168,7 +168,7 @@ class StaffOrderRoutes:
         original = await send(
             shard.call, GET_ORDER(order=order), resend=True, deadline=deadline
         )
-        if original.status == "pending":
+        if original.stage == "pending":
             PENDING.raise_()
         ids = sorted({line.item for line in original.lines}.union(new_ids))
         lookup = GET_ITEMS(ids=tuple(ids), all=True)

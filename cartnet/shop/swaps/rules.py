@@ -148,8 +148,8 @@ def _find_obstacle(tables: Tables, order: OrderRow, command: BeginSwap) -> str |
     view = orders.to_response(tables, order)
     others = order.without_holders([command.caller]).holders
     obstacles = {
-        "cancelled": order.status == "cancelled",
-        "shipped": view.first_shipped_at() is not None or order.delivery == "returned",
+        "cancelled": order.stage == "cancelled",
+        "shipped": view.first_shipped_at() is not None or order.is_returned,
         "refunding": view.refunding,
         "disputed": is_disputed_after(view.changes or ()),
         "held": any(not each.name.startswith(PREORDER_HOLDER) for each in others),

@@ -20,8 +20,8 @@ from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.stock_corrections import describe_lines
 from cartnet.shop.checkout.tables import RestockRow
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
-from cartnet.shop.orders.responses import decode_entry
-from cartnet.shop.orders.results import HELD, NOTED, RELEASED, SWAPPED
+from cartnet.shop.orders.links import kind_of_entry
+from cartnet.shop.orders.results import HELD, NOTED, RELEASED, SWAPPED, decode_entry
 from cartnet.shop.orders.swap_history.reads import decode_swaps
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
@@ -183,16 +183,16 @@ class _Comparison:
         if order.staff_entry is None:
             return
         entry = decode_entry(order.staff_entry)
-        original = entry.copied_from or ""
+        original, link = entry.copied_from or "", kind_of_entry(entry)
         if entry.paid_by:
             text = f"of {name}, {total}, {entry.paid_by}"
-            if entry.replaces:  # The original may hold this same payment again.
+            if link == "replacement":  # The original may hold this same payment again.
                 text += f"; enter it by copying order {original}"
                 text += f" (number {self._numbers.get(original) or '-'})"
             yield "payment", text
         if entry.handed_over:
             yield "shipment", f"of {name}, handed over"
-        if entry.returned:
+        if link == "exchange":
             units = describe_lines(entry.returned)
             text = f"of {units} from {self._name(original)}, by {name}"
             restocked = _describe_restock(entry.restocked_units, entry.returned)

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 
 from cartnet.shop.orders.holds.kinds import holds_of
+from cartnet.shop.orders.links import is_addition
 from cartnet.shop.orders.results import Order
 from cartnet.web.files import shipment_orders
 from cartnet.web.files.shop_client import ShopClient
@@ -30,7 +31,7 @@ def list_parcel_orders(order: Order, known: Mapping[str, Order]) -> list[Order]:
     :param known: The result of :func:`load_partners`.
     """
     original = order
-    if order.added_to or (order.staff_entry and order.staff_entry.ships_with):
+    if is_addition(order):
         original = next(iter(_list_partners(order, known)), order)
     # The orders were read at different moments, so the original may not list this one.
     linked = (original, *_list_partners(original, known), order)
@@ -44,7 +45,7 @@ def _list_partners(order: Order, known: Mapping[str, Order]) -> Iterable[Order]:
     ids = [hold.order for hold in holds_of(order) if hold.kind == "ships_with"]
     partners = [known[each] for each in ids if each and each in known]
     # One of them may have been shipped since the holds were read.
-    return [each for each in partners if each.delivery != "shipped"]
+    return [each for each in partners if each.stage != "shipped"]
 
 
 def _can_share_parcel(one: Order, other: Order) -> bool:

@@ -171,7 +171,7 @@ class OrderCsvFormat(CsvFormat):
         """Return each tax rate's cells: net amount and tax, for sales and refunds."""
         credited = [each for refund in order.refunds for each in refund.taxes]
         # A cancelled order counts as a sale only if it has refunds that offset it.
-        is_sold = order.status != "cancelled" or bool(order.refunds)
+        is_sold = order.stage != "cancelled" or bool(order.refunds)
         cells = []
         for position in range(RATES_PER_ROW):
             is_last = position == RATES_PER_ROW - 1
@@ -189,7 +189,7 @@ class OrderCsvFormat(CsvFormat):
 
 
 def _turnover(order: Order) -> int:
-    if order.delivery == "returned" or not is_sale(order):
+    if order.is_returned or not is_sale(order):
         return 0
     return (order.total or 0) - sum([refund.amount for refund in order.refunds])
 

@@ -20,6 +20,7 @@ from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.shop.catalogue.calls import GET_ITEMS
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.state import due_on_delivery
 from cartnet.shop.pricing.results import ShippingOption
 from cartnet.web.files import joint_parcels, shipment_orders
 from cartnet.web.files.csv_format import CsvFormat, parse_flag
@@ -211,7 +212,7 @@ def format_row(
     grams = 0 if None in weights else sum(filter(None, weights))
     ounces = f"{grams / _GRAMS_PER_OUNCE:.2f}".replace(".", point)
     currency = first.currency_or(currency)
-    due = sum(order.due_on_delivery() for order in orders)
+    due = sum(map(due_on_delivery, orders))
     has_prices = all(line.price is not None for each in orders for line in each.lines)
     cells = (
         join_names(str(order.number or order.id) for order in orders),

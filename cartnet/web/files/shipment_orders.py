@@ -93,7 +93,7 @@ def reason_not_to_ship(order: Order, *, skip_warnings: bool = False) -> str | No
     :param skip_warnings: Whether holds of the level ``warning`` count too.
     """
     if hold := find_excluding_hold(order, skip_warnings=skip_warnings):
-        kind = "returned" if order.delivery == "returned" else hold.kind
+        kind = "returned" if order.is_returned else hold.kind
         if kind not in _REASONS:
             return f"The order is on hold ({kind})."
         return _REASONS[kind].format(holders=list_holders(order.held_by))

@@ -14,6 +14,7 @@ from cartnet.base.timeouts import gather
 from cartnet.importer.uploads.recipients import Recipient
 from cartnet.shop.orders import packing
 from cartnet.shop.orders.calls import SHIP_ORDER
+from cartnet.shop.orders.links import link_of
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.results import Order
 from cartnet.web.files import shipment_orders
@@ -153,16 +154,15 @@ def _plan(
         for parcel in parcels:
             parcel.reason = absent
         return []
-    is_shipped = order.delivery in ("shipped", "returned")
     # An order that was reopened for a replacement must not ship with its old label.
-    has_left = is_shipped or any(c.what == "shipped" for c in order.changes or ())
+    has_left = order.has_left or any(c.what == "shipped" for c in order.changes or ())
     known, recipient = _numbers(order) if has_left else set(), Recipient.of(order)
     obstacle = shipment_orders.reason_not_to_ship(order, skip_warnings=skip_warnings)
     due = []
     for parcel in parcels:
         parcel.order_id, parcel.shipping_holds = order.id, order.shipping_holds
-        if (entry := order.staff_entry) and (entry.replaces or entry.returned):
-            parcel.original_id = entry.copied_from
+        if (link := link_of(order)) and link.is_follow_up:
+            parcel.original_id = link.original
         parcel.customer = order.contact.name if order.contact else None
         parcel.order_recipient = recipient.name or None
         parcel.order_postcode = recipient.postcode or None
@@ -176,7 +176,7 @@ def _plan(
         elif number in shared:
             parcel.reason = _SHARED
         else:
-            parcel.outcome = "add" if is_shipped else "ship"
+            parcel.outcome = "add" if order.has_left else "ship"
             if match == "unsure":
                 parcel.warning = "The name or the postcode differs from the order's."
             known.add(number)

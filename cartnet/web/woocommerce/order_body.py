@@ -47,7 +47,7 @@ def order_body(
     amounts, contact = Amounts(order, site), order.contact or Contact()
     billing = _address(order, order.billing_address or order.address)
     modified_at = max([order.placed_at or 0, *(c.at for c in order.changes or ())])
-    is_sent = order.delivery in ("shipped", "returned")
+    completed_at = order.first_shipped_at() if order.has_left else None
     gateway, title = (
         gateway_id(method.id) if method else "",
         payment_method_name(method),
@@ -71,7 +71,7 @@ def order_body(
         **dates("date_created", order.placed_at, site),
         **dates("date_modified", modified_at, site),
         **dates("date_paid", order.paid_at(), site),
-        **dates("date_completed", order.first_shipped_at() if is_sent else None, site),
+        **dates("date_completed", completed_at, site),
         **amounts.totals(),
         "billing": billing | {"email": contact.email or ""},
         "shipping": _address(order, order.address),

@@ -37,8 +37,7 @@ async def _hold(request: AppRequest, order: Order) -> Order:
     if app.holds:
         return await request.send(calls.HOLD_ORDER(order=order.id))
     request.ignore('The status on-hold was ignored. It needs "Allow holding orders".')
-    is_open = order.status != "cancelled" and order.delivery in ("open", "packed")
-    if is_open and app.name not in order.held_by:
+    if order.is_unshipped and app.name not in order.held_by:
         note = f"{app.name} tried to put this order on hold, but is not allowed to."
         return await _add_note(request, order, note)
     return order

@@ -43,7 +43,14 @@ TOKENS = st.text(st.characters(exclude_characters="\0", codec="utf-8"), max_size
 """Any string that the line protocol can carry."""
 ACCOUNT = {"username": "ann", "password": "a good password"}
 HERE = {"address": "127.0.0.1"}
-ORDER = {"id": "o1", "status": "placed", "lines": [], "total": 0, "placed_at": 1}
+ORDER = {
+    "id": "o1",
+    "status": "placed",
+    "lines": [],
+    "total": 0,
+    "placed_at": 1,
+    "state": {"stage": "open"},
+}
 
 
 def respond_with(body: dict[str, Any], request: dict[str, Any]) -> dict[str, Any]:

@@ -44,6 +44,7 @@ from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, ShownLine
+from cartnet.shop.orders.views import for_download
 from cartnet.shop.sessions.rules import UNAUTHENTICATED
 from tests import examples
 from tests.shop.log_fixture import shard
@@ -335,7 +336,7 @@ class ShardModel(RuleBasedStateMachine):
                 lambda c, u=username: orders.list_page(c, u, 1000, None)
             )
             newest_first = sorted(user.orders.items(), reverse=True)
-            assert list(page.orders) == [order for _, order in newest_first]
+            assert list(page.orders) == [for_download(o) for _, o in newest_first]
             if user.pending is not None:
                 pending.append(user.begun(user.pending))
         pending.sort(key=lambda begun: begun.index)

@@ -11,6 +11,7 @@ from cartnet.shop.orders.holds.kinds import holds_of
 from cartnet.shop.orders.search import finder
 from cartnet.shop.orders.search.criteria import OrderFilter
 from cartnet.shop.orders.statuses import Status, status_of
+from cartnet.shop.orders.views import for_staff
 from cartnet.shop.payments.commands import OpenPaymentSession, UpdateClearing
 from cartnet.shop.refunds.commands import RefundOrder, UpdateDispute, UpdateShippingHold
 
@@ -57,7 +58,7 @@ def checked_status(tables, order_id):
     order = rules.find(tables, None, order_id)
     own = (order.number,)
     (listed,) = finder.find(tables, OrderFilter(numbers=own), now=0).orders
-    assert listed == replace(order, shipping_holds=holds_of(order))
+    assert listed == for_staff(replace(order, shipping_holds=holds_of(order)))
     is_held = any(each.kind in LISTED_KINDS for each in listed.shipping_holds)
     is_open = order.status != "cancelled" and order.delivery in ("open", "packed")
     held = finder.find(tables, OrderFilter(numbers=own, on_hold=True), now=0).orders

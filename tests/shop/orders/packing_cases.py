@@ -9,7 +9,7 @@ from cartnet.shop.shards.clients import ShardClients
 from cartnet.shop.withdrawals.holds_job import HoldsJob
 from tests.fake_stripe.server import TEST_KEY
 from tests.shop.order_table.kinds import KINDS, TWO_MUGS
-from tests.shop.order_table.shop import BUYER, EMAIL
+from tests.shop.order_table.shop import BUYER, EMAIL, ITEMS
 from tests.shop.order_table.steps import STEPS
 from tests.shop.orders.packing_shop import PIA
 from tests.shop.payments.steps import bank
@@ -17,7 +17,9 @@ from tests.shop.payments.steps import bank
 SHOWN = {
     "": "id number status delivery placed_at test currency decimals contact address"
     " lines total payment_method shipping_method tracking tracking_numbers changes"
-    " refunds held_by shipping_holds added_to addition_to additions",
+    " refunds held_by shipping_holds added_to addition_to additions state",
+    "state": "stage has_left payment to_pay to_ship actions",
+    "to_ship": " ".join(ITEMS),
     "contact": "name email address phone note",
     "address": "name company line1 line2 city region postcode country",
     "lines": "item name quantity price total texts choice_label preorder_date waiting"

@@ -38,7 +38,8 @@ class Shard:
         if stale or args["group_id"] != self.group_id:
             raise ApiError("not_found", "There is no such order.")
         in_range = [n for n in self.events if args["after"] < n <= args["through"]]
-        return msgspec.json.encode({"orders": args.get("numbers", in_range)})
+        found = [{"id": n, "state": {}} for n in args.get("numbers", in_range)]
+        return msgspec.json.encode({"orders": found})
 
 
 class OrderFeedTests(SynchronousTestCase):
@@ -61,7 +62,7 @@ class OrderFeedTests(SynchronousTestCase):
         self.inventory.ranges = ((0, 7, 8), (1, 2, 3))
 
         events = self.successResultOf(self.read())
-        self.assertEqual([bytes(event.order) for event in events], [b"8", b"3"])
+        self.assertEqual([msgspec.json.decode(e.order)["id"] for e in events], [8, 3])
 
     def test_feed_continues_after_a_shard_lost_its_data(self) -> None:
         self.successResultOf(self.read())

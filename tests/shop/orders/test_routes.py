@@ -49,7 +49,8 @@ class StaffTests(MarketCase):
         customer_view = self.market.ask("get_order", self.ann, order=order)
         del customer_view["access_key"]
         changes = [{**change, "by": "staff"} for change in answer["changes"]]
-        self.assertEqual(customer_view, {**answer, "changes": changes})
+        state = {"stage": "cancelled", "payment": "none"}
+        self.assertEqual(customer_view, {**answer, "changes": changes, "state": state})
 
     def test_customers_have_no_staff_rights(self) -> None:
         """A customer cannot make staff calls, or see another customer's order."""

@@ -26,6 +26,7 @@ from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, Orders, ShownLine
+from cartnet.shop.orders.views import for_download
 from tests.shop.log_fixture import MachineFixture
 from tests.shop.orders.cases import OrderCase
 
@@ -60,7 +61,7 @@ class OrderTests(OrderCase):
             changes=(),
         )
         self.assertEqual(self.find(begun.order), shown)
-        self.assertEqual(self.page(), Orders((shown,), None))
+        self.assertEqual(self.page(), Orders((for_download(shown),), None))
 
     def test_empty_cart_is_rejected(self) -> None:
         self.assertEqual(

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import Any
 
-from cartnet.shop.orders.responses import decode_entry
+from cartnet.shop.orders.results import decode_entry
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history, restocks

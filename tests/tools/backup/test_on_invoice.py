@@ -7,6 +7,7 @@ from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import StaffEntry
+from cartnet.shop.orders.state import is_owed_on_invoice
 from cartnet.shop.orders.tables import HoldRow
 from cartnet.shop.pricing.results import Choice, StaffChoice
 from cartnet.tools.backup import backup
@@ -39,7 +40,7 @@ def test_pending_handover_is_placed_on_invoice(is_decided):
 
         tables = shop.groups["s2"].objects
         order = orders.find(tables, None, begun.order)
-        assert order.due_on_invoice() == order.total > 0
+        assert is_owed_on_invoice(order)
         assert (order.due_at, len(order.documents)) == (START + 14 * 86_400, 1)
         assert tables.select(HoldRow, "TRUE") == []
         assert stock(shop)["A"] == STOCK - 1

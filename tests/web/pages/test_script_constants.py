@@ -9,7 +9,7 @@ import pytest
 
 from cartnet.base.resources import resource
 from cartnet.importer.fields.columns import column_names
-from cartnet.shop.api.field_types import Delivery
+from cartnet.shop.orders.stages import Stage
 from cartnet.shop.sessions.users import RIGHTS
 from cartnet.shop.settings.entries import PaymentMethodId
 from cartnet.shop.shards.tables import State
@@ -54,7 +54,7 @@ def test_changed_value_gets_a_new_address(
         ("icons.js", "EVENT_KINDS", get_args(EventKind)),
         ("import_grid.js", "FIELD_LABELS", column_names.FIELDS),
         ("order_export.js", "SEPARATORS", SEPARATORS),
-        ("order_labels.js", "DELIVERY_LABELS", get_args(get_args(Delivery)[0])),
+        ("order_labels.js", "STAGE_LABELS", get_args(Stage)),
         ("permissions.js", "PERMISSIONS", RIGHTS),
         ("settings_payment.js", "METHODS", get_args(PaymentMethodId)),
         ("shards.js", "TONES", get_args(State)),

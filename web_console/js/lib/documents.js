@@ -4,6 +4,7 @@
 // derived from the order, with the ids and numbers under which the shop will store them.
 
 import { api } from "./api.js";
+import { isCancelled, stageOf } from "./order_state.js";
 
 /** The interval at which a document is loaded again while it waits for its number. */
 export const NUMBER_POLL_MS = 1000;
@@ -41,9 +42,9 @@ export function currentInvoice(documents) {
 
 /** Mirrors `store_legacy` in cartnet/shop/orders/invoicing.py. */
 function deriveDocuments(order, shop) {
-  const { status, payment, refunds = [] } = order;
+  const { payment, refunds = [] } = order;
   const changes = historyOf(order);
-  if (status === "pending" || (status === "cancelled" && !payment && refunds.length === 0))
+  if (stageOf(order) === "pending" || (isCancelled(order) && !payment && refunds.length === 0))
     return [];
   const index = order.id.split("-").at(-1);
   // The Swedish locale formats dates as ISO 8601.

@@ -1,12 +1,9 @@
 // @ts-check
 // The state of an order that is shipped first, and paid on invoice.
 
-const DAY_SECONDS = 24 * 3600;
+import { isOwedOnInvoice } from "./order_state.js";
 
-/** Return whether the customer has yet to pay for an order on invoice. */
-export function isOwedOnInvoice(/** @type {Api.Order} */ { invoice_days: days, status, payment }) {
-  return Boolean(days) && status === "placed" && !payment;
-}
+const DAY_SECONDS = 24 * 3600;
 
 /** Return whether an order is owed, and its shipment or invoice has given it a due date. */
 export function isBilled(/** @type {Api.Order} */ order) {

@@ -5,6 +5,7 @@ import { api, onOutcome } from "../lib/api.js";
 import { oncePerFrame, setAttribute, setChildren } from "../lib/dom.js";
 import { recoverLostFocus, selectNumbersOnFocus } from "../lib/focus.js";
 import { gettext } from "../lib/i18n.js";
+import { isUnpaid } from "../lib/order_state.js";
 import { Socket } from "../lib/socket.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
@@ -240,13 +241,13 @@ checkout.subscribe(() => {
   if (checkout.state === "placed") writeStored("cart_open", false);
   if (checkout.state === "placed" && !socket.open) cart.load();
   if (checkout.state === "placed" && document.body.dataset.route !== "checkout") {
-    const { id, status } = checkout.order;
+    const { order } = checkout;
     checkout.reset();
     toast(
-      status === "unpaid"
+      isUnpaid(order)
         ? gettext("Your order is reserved and awaiting payment.")
         : gettext("Your order has been placed."),
-      [gettext("View order"), () => navigate(urlFor(["orders", id]))],
+      [gettext("View order"), () => navigate(urlFor(["orders", order.id]))],
     );
   }
 });

@@ -33,6 +33,7 @@ from cartnet.shop.notifications.mails.swap_mail import swap_notice
 from cartnet.shop.notifications.mails.time_notice import time_notice
 from cartnet.shop.orders.move_to_cart import is_moved_to_cart
 from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.state import is_owed_on_invoice
 from cartnet.shop.settings.cache import SettingsCache
 
 
@@ -50,7 +51,7 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
             return clearing_notice()
         case ("confirmation_resent", "unpaid"):
             return payment_reminder(shop, order)
-        case ("confirmation_resent", _) if order.due_on_invoice() and order.due_at:
+        case ("confirmation_resent", _) if is_owed_on_invoice(order) and order.due_at:
             return invoice_reminder(shop, order)
         case ("confirmation_resent", _):
             again = _(
@@ -96,7 +97,7 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
             )
         case ("shipped" | "tracked", _) if not (is_pickup or is_unmailed):
             return shipping_notice(shop, order)
-        case ("shipped", _) if order.due_on_invoice() and not is_unmailed:
+        case ("shipped", _) if is_owed_on_invoice(order) and not is_unmailed:
             # Collecting an order starts its payment term, and causes no other mail.
             collected = _("You have collected your order.")
             title = _("Please pay for your order %(number)s")
@@ -119,14 +120,14 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
         case ("cancelled", _) if not is_moved_to_cart(order):
             return Announcement(
                 _("We have received the return of your order %(number)s")
-                if order.delivery == "returned"
+                if order.is_returned
                 else _("Your order %(number)s has been cancelled"),
                 [
                     *cancellation_reason(order),
                     *end_of_debt(order),
                     *refund_promise(shop, order),
                 ],
-                kind=None if order.delivery == "returned" else "cancelled",
+                kind=None if order.is_returned else "cancelled",
             )
         case _:
             return None
@@ -135,7 +136,7 @@ def announce_change(shop: SettingsCache, order: Order) -> Announcement | None:
 def _swap_announcement(shop: SettingsCache, order: Order) -> Announcement:
     """Say what was swapped and when it will arrive, and repeat any request to pay."""
     blocks: list[Block] = [*swap_notice((order.changes or ())[-1])]
-    if order.status == "unpaid" and (reminder := payment_reminder(shop, order)):
+    if order.stage == "unpaid" and (reminder := payment_reminder(shop, order)):
         blocks += reminder.blocks
     blocks += amount_due(shop, order, is_first=True)
     if len(order.lines) > 1:

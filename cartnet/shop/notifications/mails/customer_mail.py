@@ -29,6 +29,7 @@ from cartnet.shop.notifications.mails.order_parts import (
 )
 from cartnet.shop.notifications.mails.refund_mails import list_refunds
 from cartnet.shop.notifications.mails.time_notice import time_notice
+from cartnet.shop.orders.links import is_addition, is_exchange, is_replacement
 from cartnet.shop.orders.results import Order
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.entries import MailTexts
@@ -53,8 +54,7 @@ def customer_mail(
             form += f"&key={order.access_key}"
         # Anyone can order with a stranger's address, and type a message as a text.
         is_paid = order.paid_at() and not (order.payment and order.payment.test)
-        is_exchange = order.staff_entry and order.staff_entry.returned
-        with_texts = bool(is_paid or is_exchange or order.first_shipped_at())
+        with_texts = bool(is_paid or is_exchange(order) or order.first_shipped_at())
         blocks: list[Block] = [
             *([_("This is a test order.")] if order.test else ()),
             *announcement.blocks,
@@ -94,17 +94,17 @@ def _origin(order: Order) -> Iterator[str]:
     entry = order.staff_entry
     if entry is None or (order.changes and not is_resent(order)):
         return
-    if entry.returned and not order.total:
+    if is_exchange(order) and not order.total:
         yield _("This is an exchange for items of an earlier order. It costs nothing.")
-    elif entry.replaces and entry.paid_by:
+    elif is_replacement(order) and entry.paid_by:
         # The mail about the cancellation may have promised a refund.
         yield _(
             "This order replaces your cancelled order. If you paid for that order, we "
             "have used the payment for this one instead of refunding it."
         )
-    elif entry.replaces:
+    elif is_replacement(order):
         yield _("This order replaces your cancelled order. Do not pay for that one.")
-    elif entry.ships_with and order.addition_to is None:
+    elif is_addition(order) and order.addition_to is None:
         yield _("These items are an addition to your earlier order.")
 
 

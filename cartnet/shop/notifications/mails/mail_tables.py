@@ -70,7 +70,7 @@ def _notes(
 
     :param is_known: Whether it is clear which texts the listed units have.
     """
-    if line.preorder_date and line.waiting and order.status != "cancelled":
+    if line.preorder_date and line.waiting and order.stage != "cancelled":
         yield _preorder_note(order, line.item, line.preorder_date, mail.today)
     label = line.choice_label
     is_quoted = is_known and (mail.with_texts or label)

@@ -15,6 +15,7 @@ from cartnet.shop.notifications.mails.mail_tables import (
     unrefunded_lines,
 )
 from cartnet.shop.orders.results import CONFIRMATION_RESENT, Order
+from cartnet.shop.orders.state import is_owed_on_invoice
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.entries import MailKind
 from cartnet.shop.settings.shop_currency import configured_currency
@@ -50,7 +51,7 @@ class Announcement(NamedTuple):
 
 
 def preorder_notice(order: Order) -> Iterator[str]:
-    if order.status == "cancelled" or not any(line.waiting for line in order.lines):
+    if order.stage == "cancelled" or not any(line.waiting for line in order.lines):
         return
     if order.shipping_method and order.shipping_method.pickup:
         yield _("We will write to you when your whole order is ready to collect.")
@@ -69,7 +70,7 @@ def order_path(order: Order, subpage: str = "") -> str:
 def owed_invoice(order: Order) -> DocumentSummary | None:
     """Return the invoice in force, if the order is owed on invoice and has one."""
     invoices = [each for each in order.documents or () if each.kind == "invoice"]
-    return invoices[-1] if invoices and order.due_on_invoice() else None
+    return invoices[-1] if invoices and is_owed_on_invoice(order) else None
 
 
 def staff_note(order: Order) -> Iterator[str]:

@@ -50,7 +50,7 @@ def payment_alert(
     if not order.changes:
         return None
     change = order.changes[-1]
-    if change.what == "payment_failed" and order.status == "placed":
+    if change.what == "payment_failed" and order.is_placed:
         return f"The payment at Stripe for order {order.number} has failed", [
             "This order was marked as paid while its payment at Stripe was clearing."
             " That payment has failed. Check that the customer has paid by other means."
@@ -112,12 +112,12 @@ def _describe(
             f" {reason}"
         )
         yield from _advise_after_loss(order, dispute)
-    if order.status == "placed" and order.delivery in ("open", "packed"):
+    if order.is_in_packing:
         yield 'The order is no longer listed under "To pack". Do not ship it.'
 
 
 def _advise_after_loss(order: Order, dispute: Dispute) -> Iterator[str]:
-    if order.status == "placed":
+    if order.is_placed:
         yield (
             "Ask the customer to pay again, or cancel or refund the order to correct"
             " your books. If you do refund it, the money that the bank took back counts"

@@ -28,6 +28,7 @@ from cartnet.shop.notifications.mails.order_parts import (
 )
 from cartnet.shop.notifications.mails.web_addresses import split_at_addresses
 from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.state import due_on_delivery, is_owed_on_invoice
 from cartnet.shop.payments.transfer_qr import transfer_code, transfer_reference
 from cartnet.shop.settings.cache import SettingsCache
 from cartnet.shop.settings.entries import MailKind
@@ -127,7 +128,7 @@ def invoice_request(
         may have made a transfer that staff have not recorded yet.
     :param lead: A sentence to begin with, in place of the one that names the invoice.
     """
-    if not order.due_on_invoice():
+    if not is_owed_on_invoice(order):
         return []
     invoice = owed_invoice(order)
     if invoice and invoice.number and not lead:
@@ -250,7 +251,7 @@ def amount_due(shop: SettingsCache, order: Order, *, is_first: bool) -> Iterator
         staff have not recorded yet.
     """
     yield from invoice_request(shop, order)
-    if not (amount := order.due_on_delivery()):
+    if not (amount := due_on_delivery(order)):
         return
     if is_first:
         request = _("Please pay %(total)s when you receive your order.")

@@ -68,7 +68,7 @@ def cancellation_reason(order: Order) -> Iterator[str]:
     if change.by is None:
         yield _("We did not receive your payment in time.")
         return
-    if order.delivery == "returned":
+    if order.is_returned:
         yield _("We have received the items that you returned.")
     else:
         yield _("Your order has been cancelled.")

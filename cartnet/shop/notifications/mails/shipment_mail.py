@@ -21,7 +21,7 @@ def shipping_notice(shop: SettingsCache, order: Order) -> Announcement | None:
     *earlier, change = order.changes or ()
     is_first = all(each.what != "shipped" for each in earlier)
     if change.what == "tracked":
-        if order.delivery != "shipped":
+        if order.stage != "shipped":
             return None  # The mail about the shipment will list this parcel.
         title = _("The tracking number for your order %(number)s")
     elif change.another_parcel and not is_first:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from cartnet.base.i18n import _
 from cartnet.shop.documents.days import date_at
 from cartnet.shop.notifications.mails.order_parts import change_time
+from cartnet.shop.orders.links import is_addition
 from cartnet.shop.orders.results import Order
 from cartnet.shop.pricing.delivery_times import describe_delivery_time
 from cartnet.shop.settings.cache import SettingsCache
@@ -26,12 +27,12 @@ def time_notice(shop: SettingsCache, order: Order) -> Iterator[str]:
     )
     time = describe_delivery_time(
         order.shipping_method,
-        awaits_transfer=is_transfer and order.status == "unpaid",
+        awaits_transfer=is_transfer and order.stage == "unpaid",
         preorder_date=preorder_date,
     )
     if not time:
         return
-    if order.added_to or (order.staff_entry and order.staff_entry.ships_with):
+    if is_addition(order):
         # The earlier order may wait for goods that take longer than these.
         together = _(
             "If these items come together with your earlier order, the later of the "
@@ -45,6 +46,5 @@ def time_notice(shop: SettingsCache, order: Order) -> Iterator[str]:
 def _is_awaited(order: Order) -> bool:
     """Return whether an order has yet to be shipped, or to be ready to collect."""
     is_pickup = order.shipping_method is not None and order.shipping_method.pickup
-    is_ready = is_pickup and order.delivery == "packed"
-    is_gone = order.delivery in ("shipped", "returned")
-    return not (order.status == "cancelled" or is_ready or is_gone)
+    is_ready = is_pickup and order.stage == "packed"
+    return order.is_unshipped and not is_ready

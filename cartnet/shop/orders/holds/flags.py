@@ -12,6 +12,7 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
+from cartnet.shop.orders.links import link_of
 from cartnet.shop.orders.tables import IS_UNSHIPPED, OrderRow
 
 Withdrawal = Literal["unverified", "verified", "manual"]
@@ -52,7 +53,9 @@ def find_withdrawals(tables: Tables, order: OrderRow) -> Iterator[tuple[str, str
         flag = tables.get(OrderFlagsRow, row.log_index)
         if flag is not None and flag.withdrawal is not None:
             yield row.order_id, flag.withdrawal
-        row = tables.get(OrderRow, row.copied_from) if row.is_follow_up else None
+        if (link := link_of(row)) is None or not link.is_follow_up:
+            return
+        row = tables.get(OrderRow, link.original)
 
 
 def find_flagged(tables: Tables, indexes: Sequence[int]) -> set[int]:

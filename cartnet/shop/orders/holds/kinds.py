@@ -86,16 +86,14 @@ def _warn_of(kind: str, others: Iterable[OrderRow]) -> Iterator[ShippingHold]:
 
 KINDS: Final = (
     Kind(
-        "pending", "blocked", versions.FIRST, lambda order, _: order.status == "pending"
+        "pending", "blocked", versions.FIRST, lambda order, _: order.stage == "pending"
     ),
-    Kind(
-        "unpaid", "blocked", versions.FIRST, lambda order, _: order.status == "unpaid"
-    ),
+    Kind("unpaid", "blocked", versions.FIRST, lambda order, _: order.stage == "unpaid"),
     Kind(
         "cancelled",
         "blocked",
         versions.FIRST,
-        lambda order, _: order.status == "cancelled",
+        lambda order, _: order.stage == "cancelled",
     ),
     Kind(
         "holder",
@@ -124,7 +122,7 @@ KINDS: Final = (
         "returned",
         "manual",
         versions.FIRST,
-        lambda order, _: order.delivery == "returned",
+        lambda order, _: order.is_returned,
     ),
     Kind(
         "disputed",
@@ -201,9 +199,9 @@ def find_holds(
     order: Order, known: Circumstances, kinds: Iterable[Kind]
 ) -> tuple[ShippingHold, ...]:
     """Return an order's holds of some kinds, the most severe first."""
-    if order.delivery == "shipped":
+    if order.stage == "shipped":
         return ()
-    if order.status == "cancelled":
+    if order.stage == "cancelled":
         return _CANCELLED
     if not (applying := [each for each in kinds if each.applies(order, known)]):
         return ()

@@ -7,9 +7,9 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders.copies import (
     find_additions,
     find_first_order,
-    is_exchange,
     original_of,
 )
+from cartnet.shop.orders.links import is_exchange
 from cartnet.shop.orders.responses import to_response
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.refunds import disputes
@@ -37,7 +37,6 @@ def find_disputed_originals(tables: Tables, order: OrderRow) -> list[OrderRow]:
 
 def _awaits_shipping(tables: Tables, order: OrderRow) -> bool:
     """Return whether an order is unshipped and uncancelled, and has units to pack."""
-    is_live = order.shown_status in ("unpaid", "placed")
-    if not is_live or order.delivery not in (None, "packed"):
+    if order.stage == "pending" or not order.is_unshipped:
         return False
     return not order.refunds or bool(to_response(tables, order).unrefunded_units())

@@ -44,12 +44,12 @@ class HoldReader:
         """Return an order with its holds. It may be as it was at an earlier event."""
         known = _NO_CIRCUMSTANCES
         is_flagged = row.log_index in self._flagged
-        if (row.is_linked or is_flagged) and order.delivery != "shipped":
+        if (row.is_linked or is_flagged) and order.stage != "shipped":
             known = _read_circumstances(self._tables, row)._replace(
                 partners=linked.find_partners(self._tables, row),
                 disputed_originals=linked.find_disputed_originals(self._tables, row),
             )
-        if row.log_index <= self._last_reviewed and row.delivery != "returned":
+        if row.log_index <= self._last_reviewed and not row.is_returned:
             known = known._replace(is_under_review=True)
         return replace(order, shipping_holds=find_holds(order, known, self._kinds))
 

@@ -116,7 +116,7 @@ def _next_announcement(
     tables: Tables, order: OrderRow, flag: OrderFlagsRow
 ) -> tuple[str, tuple[str, str] | None]:
     """Return a flag's next ``announced``, and any event's kind and note."""
-    if order.status == "cancelled" or order.delivery not in (None, "packed"):
+    if not order.is_unshipped:
         return "", None  # Its holds have ended with that change's own event.
     # Releases before 0.12.0 would have posted the event without the hold.
     can_announce = old_rules.HOLD_LISTS.is_available(group.writers_version(tables))

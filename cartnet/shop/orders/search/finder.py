@@ -20,6 +20,7 @@ from cartnet.shop.orders.search.conditions import join, sql_conditions
 from cartnet.shop.orders.search.criteria import OrderFilter, OrderPosition
 from cartnet.shop.orders.search.slices import Sql
 from cartnet.shop.orders.tables import NOT_INDEXED, OrderRow
+from cartnet.shop.orders.views import for_staff
 
 _EXCHANGES_PER_SLICE: Final = 20
 
@@ -62,11 +63,11 @@ def find(
 
 
 def to_found(tables: Tables, rows: Sequence[OrderRow], now: int) -> Iterator[Order]:
-    """Convert order rows to a search's results."""
+    """Convert order rows to a search's results, as staff see them."""
     holds = HoldReader(tables, rows, now)
     for row in rows:
         order = with_problem(tables, row, orders.to_response(tables, row))
-        yield holds.add_to(row, with_additions(tables, row, order))
+        yield for_staff(holds.add_to(row, with_additions(tables, row, order)))
 
 
 def _find_exchange_problems(

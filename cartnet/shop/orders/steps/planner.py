@@ -73,8 +73,8 @@ def _agree(one: StoredContact, other: StoredContact, fields: tuple[str, ...]) ->
 
 def select_copyable(target: OrderRow, fields: Iterable[str]) -> tuple[str, ...]:
     """Return the fields that an order may copy. A shipped one keeps its address."""
-    has_left = target.delivery in ("shipped", "returned")
-    return tuple([name for name in fields if not (has_left and name in _POSTAL_FIELDS)])
+    kept = _POSTAL_FIELDS if target.has_left else ()
+    return tuple([name for name in fields if name not in kept])
 
 
 def replaces_tracking(order: OrderRow, command: MarkOrder) -> bool:
@@ -97,4 +97,4 @@ def pass_on_tracking(
 
 def has_tracking(order: OrderRow, number: str) -> bool:
     """Return whether a number is the latest of an order that is not cancelled."""
-    return order.status is None and order.tracking == number
+    return order.is_placed and order.tracking == number

@@ -263,7 +263,7 @@ def _is_local(url: str) -> bool:
 
 def _is_refunding(order: Order, listed: list[StripeRefund]) -> bool:
     """Return whether pending outside refunds cover the rest of an unshipped order."""
-    if order.status != "placed" or order.delivery not in ("open", "packed"):
+    if not order.is_in_packing:
         return False
     known = {refund.reference for refund in order.refunds}
     pending = [r.amount for r in listed if r.outcome == "pending" and r.id not in known]

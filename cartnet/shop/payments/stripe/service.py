@@ -191,7 +191,7 @@ class StripeService:
     def _is_payable(self, state: PaymentState) -> bool:
         order = state.order
         return (
-            order.status == "unpaid"
+            order.stage == "unpaid"
             and not order.clearing
             and order.payment_method is not None
             and order.payment_method.id == STRIPE
@@ -244,7 +244,7 @@ class StripeService:
         session = session or await self._get_session(session_id)
         if session is not None:
             await self._record_outcome(session, order_id, state)
-        elif not (state.session.is_clearing and state.order.status == "unpaid"):
+        elif not (state.session.is_clearing and state.order.stage == "unpaid"):
             # The session belongs to another Stripe account or mode, so close it. It
             # stays open only while an unpaid order's payment may still clear there, so
             # that the customer does not pay twice.

@@ -222,12 +222,12 @@ class ReviewRequestJob(ShardJob):
         :raises _NotDue: If the shipment is taken back, or was repeated only recently.
         """
         order = (await self.send(shard, calls.READ_CONSENTING_ORDER(order_id))).order
-        if order is None or order.status == "cancelled" or find_refusal(order):
+        if order is None or order.stage == "cancelled" or find_refusal(order):
             return None
         overdue = until - (shipped_at(order) or 0)
         if overdue > REQUEST_LATE_SECONDS_MAX:
             return None
-        if order.delivery in TAKEN_BACK:
+        if order.stage in TAKEN_BACK:
             raise _NotDue(self._now() + DAY_SECONDS)
         if overdue < 0:
             raise _NotDue(self._now() + min(-overdue, DAY_SECONDS))

@@ -4,6 +4,7 @@
 import { api } from "../../lib/api.js";
 import { h, icon, setChildren } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
+import { unitsToShip } from "../../lib/order_state.js";
 import { canCarry, surchargeFor } from "../../lib/shipping_rules.js";
 import { getItems } from "../items/item_api.js";
 import { isShippingRefusal } from "../orders/exchanges/exchange_shipping.js";
@@ -11,7 +12,6 @@ import { getOrder } from "../orders/order_api.js";
 import { droppedCodeNote, orderLink } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { loadPartners } from "../orders/order_partners.js";
-import { Refundable } from "../orders/refund_amounts.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { FieldWarning } from "./field_warning.js";
@@ -20,7 +20,7 @@ import { parseLines } from "./new_order_copy.js";
 /** Fetch the units that an order and its earlier additions will ship, with today's items. */
 async function loadParcel(/** @type {Api.Order} */ original, /** @type {boolean} */ seesHidden) {
   const orders = [original, ...(await loadPartners(original))];
-  const units = orders.flatMap((order) => new Refundable(order).units);
+  const units = orders.flatMap((order) => unitsToShip(order));
   const items = await getItems([...new Set(units.map(({ item }) => item))], seesHidden);
   return units.flatMap(({ item: id, quantity }) => {
     const item = items.get(id);

@@ -2,10 +2,10 @@
 // The fields for a new order's customer and addresses. Each is named by its path in the API call.
 
 import { CONTACT_CHARACTERS_MAX, NOTE_CHARACTERS_MAX } from "../../../generated/constants.js";
-
 import { h } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { EMAIL_INPUT } from "../../lib/input.js";
+import { isPlaced } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { findBuyers } from "../accounts/buyer_api.js";
 import { findUsersOf } from "../accounts/owners.js";
@@ -190,7 +190,7 @@ async function loadDetails(/** @type {Customer} */ found) {
 async function loadAccount(/** @type {Customer} */ { user, email }) {
   /** @type {Api.Order[]} */
   const orders = (await findOrders({ user })).orders;
-  const order = orders.find(({ status }) => status === "placed") ?? orders[0] ?? {};
+  const order = orders.find(isPlaced) ?? orders[0] ?? {};
   const { contact, vat_id, billing_address: address = order.address } = order;
   const name = address?.name ?? contact?.name;
   return { name, email: email ?? contact?.email, phone: contact?.phone, address, vat_id };

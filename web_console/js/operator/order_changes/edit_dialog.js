@@ -3,6 +3,7 @@
 
 import { openDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
+import { allows, paymentOf } from "../../lib/order_state.js";
 import { awaitsLaterPayment, orderName } from "../orders/order_labels.js";
 import { mainSteps } from "../orders/steps/order_steps.js";
 import { icon } from "../widgets/icons.js";
@@ -22,8 +23,7 @@ import { HAS_REFUNDS } from "./swap_refusals.js";
 
 /** Return the steps that edit an order, in the form that order_steps.js describes. */
 export function editSteps(/** @type {Api.Order} */ order) {
-  const { status, delivery } = order;
-  if (status === "cancelled" || delivery === "shipped" || delivery === "returned") return [];
+  if (!allows(order, "edit")) return [];
   const run = (/** @type {Done} */ done, /** @type {Context} */ context) =>
     openEditDialog(order, done, context);
   return [{ name: "edit", label: "Edit order …", className: "", run }];
@@ -93,11 +93,11 @@ function listWishes(order, done, context) {
     hint: "Nothing is paid yet, so cancel this order, and change the copy that then opens.",
     start: () => cancel?.run(copy, { ...context, isReplacing: true }),
   };
-  const isUnpaid = order.status === "unpaid" ? !order.clearing : awaitsLaterPayment(order);
+  const isOwed = paymentOf(order) === "awaited" || awaitsLaterPayment(order);
   return [
     ...(order.refunds?.length ? [{ label: "Swap an item", hint: HAS_REFUNDS }] : swaps),
     add,
-    isUnpaid ? replace : remove,
+    isOwed ? replace : remove,
   ];
 }
 

@@ -4,6 +4,7 @@
 import { ApiError } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
+import { stageOf } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { variantName } from "../items/item_values.js";
 import { updateOrder } from "../orders/order_api.js";
@@ -40,7 +41,7 @@ export function openSwapDialog(order, done, context) {
   openFormDialog({
     title: `Swap items of order ${orderName(order)}`,
     notice:
-      order.delivery === "packed" &&
+      stageOf(order) === "packed" &&
       warningNotice("This order is packed", "After the swap, it is listed under “To pack” again."),
     description: "Choose what the customer gets instead. The total does not change.",
     fields: [form, form.anyPrice, form.shipping.accept, note],

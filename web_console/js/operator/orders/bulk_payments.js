@@ -5,6 +5,7 @@ import { CONTACT_CHARACTERS_MAX } from "../../../generated/constants.js";
 import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
+import { isCancelled, isUnpaid } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog, TextField } from "../widgets/form_dialog.js";
@@ -24,9 +25,9 @@ const REPORTED_METHODS = ["stripe", "outside"];
 
 /** Return whether an order waits for a payment that staff confirm, such as a transfer. */
 export function awaitsConfirmation(/** @type {Api.Order} */ order) {
-  const { status, payment, total, payment_method: method } = order;
+  const { payment, total, payment_method: method } = order;
   if (payment || !total || REPORTED_METHODS.includes(method?.id ?? "")) return false;
-  return status === "unpaid" || awaitsLaterPayment(order);
+  return isUnpaid(order) || awaitsLaterPayment(order);
 }
 
 /**
@@ -114,7 +115,7 @@ async function confirmPayment(shown, reference) {
     body: { amount: shown.total, reference, another_payment: false },
     key: newIdempotencyKey(),
   });
-  if (paid.status !== "cancelled") return paid;
+  if (!isCancelled(paid)) return paid;
   throw new ApiError(
     "conflict",
     "It expired or was cancelled just before its payment was recorded. Open it to refund the " +

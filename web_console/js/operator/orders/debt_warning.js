@@ -4,10 +4,11 @@
 
 import { formatMoney } from "../../lib/format.js";
 import { isBilled } from "../../lib/invoice_terms.js";
+import { isOwedOnDelivery, isShipped } from "../../lib/order_state.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { attempt } from "../widgets/requests.js";
 import { findNewestOrders } from "./order_api.js";
-import { awaitsPaymentOnDelivery, orderName } from "./order_labels.js";
+import { orderName } from "./order_labels.js";
 
 const ADVICE =
   "Collect the money first. Otherwise you can erase the data only 90 days after it was due, " +
@@ -15,8 +16,7 @@ const ADVICE =
 
 /** Return whether an unpaid order has been shipped or billed. */
 export function isDebt(/** @type {Api.Order} */ order) {
-  const isDueOnDelivery = awaitsPaymentOnDelivery(order) && order.delivery === "shipped";
-  return Boolean(order.total) && (isDueOnDelivery || isBilled(order));
+  return (isOwedOnDelivery(order) && isShipped(order)) || isBilled(order);
 }
 
 export function describeDebt(/** @type {Api.Order} */ order) {

@@ -6,6 +6,7 @@ import { describeDeliveryTime } from "../../lib/delivery_times.js";
 import { h } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
 import { paymentMethodName } from "../../lib/invoice.js";
+import { isShipped } from "../../lib/order_state.js";
 import { trackingLink } from "../../lib/tracking_links.js";
 import { card, LINK_STYLE } from "./order_card.js";
 import { parcelSteps } from "./order_corrections.js";
@@ -81,7 +82,7 @@ export function paymentCard(order, { shop }) {
       payment?.test &&
         h("p", { class: "field-error" }, "This was a test payment, so no money has arrived."),
       awaitsLaterPayment(order) &&
-        order.delivery !== "shipped" &&
+        !isShipped(order) &&
         h(
           "p",
           { class: "muted small" },

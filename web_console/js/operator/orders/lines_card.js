@@ -4,6 +4,7 @@
 import { h, icon } from "../../lib/dom.js";
 import { formatIsoDate, formatMoney, formatPercent, plural } from "../../lib/format.js";
 import { totalParts } from "../../lib/invoice.js";
+import { isPlaced } from "../../lib/order_state.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { countPlainUnits, createTextLabels, textList } from "../personal_text/line_texts.js";
 import { card } from "./order_card.js";
@@ -88,7 +89,7 @@ export function linesCard(
                     rate && ` · ${formatPercent(rate)} tax`,
                   ),
                   left < quantity &&
-                    order.status === "placed" &&
+                    isPlaced(order) &&
                     h("span", { class: "badge" }, `${quantity - left} refunded`),
                   preorderBadge(lines[index]),
                   left > 0 &&

@@ -5,6 +5,7 @@
 
 import { h, icon, setChildren } from "../../lib/dom.js";
 import { formatMoney, isolateText, plural } from "../../lib/format.js";
+import { linkOf } from "../../lib/order_state.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { attempt } from "../widgets/requests.js";
 import { todoRow } from "../widgets/todo.js";
@@ -92,7 +93,7 @@ export function nameLinkedOrders(/** @type {Api.Order} */ { addition_to: first, 
 
 /** Return whether an order is either of the two orders of an exchange. */
 export function isInExchange(/** @type {Api.Order} */ order) {
-  return Boolean(order.staff_entry?.returned) || exchangesOf(order).length > 0;
+  return linkOf(order) === "exchange" || exchangesOf(order).length > 0;
 }
 
 /**
@@ -152,7 +153,7 @@ export function problemNotice(problem, buttons = null) {
  */
 export function exchangeNotices(order, original = { id: order.staff_entry?.copied_from ?? "" }) {
   const own = exchangeProblems(order, original).filter(({ target }) => target === order);
-  if (own.length > 0 || !order.staff_entry?.returned) return own.map((each) => problemNotice(each));
+  if (own.length > 0 || linkOf(order) !== "exchange") return own.map((each) => problemNotice(each));
   const name = relatedOrderName(original);
   return warningNotice(
     `This is a free exchange for ${name}`,

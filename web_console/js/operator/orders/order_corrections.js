@@ -12,6 +12,7 @@ import {
 import { h } from "../../lib/dom.js";
 import { EMAIL_INPUT, normaliseEmail } from "../../lib/input.js";
 import { isBilled } from "../../lib/invoice_terms.js";
+import { allows, isCancelled, isShipped, stageOf } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { getItems } from "../items/item_api.js";
 import { LineTexts } from "../personal_text/line_texts.js";
@@ -40,7 +41,7 @@ export function customerSteps(order) {
     step("correct", "Correct details …", (done, { shop }) => correct(order, shop, done)),
   ];
   // With a due date, the same call sends a reminder, which is among the main steps.
-  if (order.contact?.email && order.status !== "cancelled" && !isBilled(order))
+  if (order.contact?.email && !isCancelled(order) && !isBilled(order))
     steps.push(step("resend", "Resend confirmation …", (done) => resendConfirmation(order, done)));
   return steps;
 }
@@ -56,8 +57,8 @@ export function sourceSteps(order) {
 }
 
 /** Return whether an order's texts and choices can still be changed. */
-export function canChangeTexts(/** @type {Api.Order} */ { status, delivery = "open" }) {
-  return status !== "cancelled" && ["open", "packed"].includes(delivery);
+export function canChangeTexts(/** @type {Api.Order} */ order) {
+  return allows(order, "edit");
 }
 
 /** Return the steps for the card with the order's items. `textFields` has their fields by id. */
@@ -77,7 +78,7 @@ function takesTexts(line) {
 
 /** Return the steps for the card "Shipping". */
 export function parcelSteps(order) {
-  if (order.status !== "placed" || order.delivery !== "shipped" || isPickup(order)) return [];
+  if (!allows(order, "edit_tracking")) return [];
   return [step("parcel", "Add parcel …", (done, { account }) => addParcel(order, done, account))];
 }
 
@@ -185,7 +186,7 @@ async function correctTexts(order, title, account, done) {
   openFormDialog({
     title: `${title} of order ${orderName(order)}`,
     notice:
-      order.delivery === "packed" &&
+      stageOf(order) === "packed" &&
       h("p", { class: "notice warn" }, "This order is packed, so check the items in its parcel."),
     description: "The price does not change. If you have printed the packing slip, print it again.",
     fields: field.input ? [field] : [],
@@ -242,7 +243,7 @@ async function correct(order, shop, done) {
       `The corrections also apply to ${linked}, wherever the details were the same. A shipped ` +
         "order there keeps its shipping address.",
     notice:
-      order.delivery === "shipped" &&
+      isShipped(order) &&
       !isPickup(order) &&
       h(
         "p",
@@ -385,7 +386,7 @@ function invoicedDetails({ contact = {}, billing_address: billing, vat_id: vatId
 }
 
 function offerNewInvoice(order, done) {
-  if (!order.documents?.length || order.status === "cancelled") return;
+  if (!order.documents?.length || isCancelled(order)) return;
   if (order.refunds?.length) {
     toast("The invoice keeps the old details. It cannot be replaced, because it has refunds.");
     return;

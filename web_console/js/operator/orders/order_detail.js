@@ -3,6 +3,7 @@
 import { newIdempotencyKey } from "../../lib/api.js";
 import { h, icon, KeyedList, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
+import { isOwedOnDelivery } from "../../lib/order_state.js";
 import { getItems } from "../items/item_api.js";
 import { countPlainUnits } from "../personal_text/line_texts.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
@@ -21,13 +22,7 @@ import { copiesNotice, exchangeProblems, problemNotice } from "./order_copies.js
 import { canChangeTexts } from "./order_corrections.js";
 import { documentList } from "./order_documents.js";
 import { historyList } from "./order_history.js";
-import {
-  awaitsPaymentOnDelivery,
-  orderName,
-  otherHolds,
-  paymentBadge,
-  statusBadges,
-} from "./order_labels.js";
+import { orderName, otherHolds, paymentBadge, statusBadges } from "./order_labels.js";
 import { paymentNotices } from "./order_payment_notices.js";
 import { refundsCard } from "./refunds_card.js";
 import { holdWarning } from "./shipping_dialog.js";
@@ -343,6 +338,6 @@ function packerNotices(order, account) {
   const title = `Collect ${formatMoney(order.total, order)}`;
   return [
     isHeldFor(order, account) && warningNotice("Do not pack this order yet", advice),
-    awaitsPaymentOnDelivery(order) && warningNotice(title, "The customer pays on delivery."),
+    isOwedOnDelivery(order) && warningNotice(title, "The customer pays on delivery."),
   ];
 }

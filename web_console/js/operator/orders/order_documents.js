@@ -12,7 +12,7 @@ import { h } from "../../lib/dom.js";
 import { downloadFile } from "../../lib/download.js";
 import { formatMoney } from "../../lib/format.js";
 import { documentTitle, formatDate, printDocument, renderDocument } from "../../lib/invoice.js";
-import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import { isOwedOnInvoice, isPlaced, isUnpaid } from "../../lib/order_state.js";
 import { sleep } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
@@ -30,7 +30,7 @@ const NUMBER_POLLS_MAX = 15;
 export function documentList(order, shop, stepButtons) {
   const documents = documentsOf(order, shop);
   const invoice = currentInvoice(documents);
-  const canIssue = Boolean(order.documents) && ["unpaid", "placed"].includes(order.status);
+  const canIssue = Boolean(order.documents) && (isUnpaid(order) || isPlaced(order));
   if (invoice === undefined) {
     return h(
       "div",

@@ -4,6 +4,7 @@
 import { h } from "../../lib/dom.js";
 import { formatIsoDate, formatMoney, isolateText } from "../../lib/format.js";
 import { remindersOf } from "../../lib/invoice_terms.js";
+import { linkOf } from "../../lib/order_state.js";
 import { appTitleOf } from "./app_titles.js";
 import {
   awaitedLine,
@@ -138,13 +139,14 @@ function describeEntry(
   const [prices, shipping] = [entry.prices ?? {}, entry.shipping_price];
   const href = entry.copied_from && `#orders/${encodeURIComponent(entry.copied_from)}`;
   // A copy is entered with all its prices, so only those that differ from the original's are choices.
-  const listsPrices = !entry.returned && (!href || original);
+  const listsPrices = linkOf(order) !== "exchange" && (!href || original);
   const isKept = (/** @type {string} */ item) =>
     original?.lines.some((old) => old.item === item && old.price === prices[item]);
   const changed = order.lines.filter(
     ({ item }) => listsPrices && Object.hasOwn(prices, item) && !isKept(item),
   );
-  const isShippingKept = original && !entry.ships_with && shipping === (original.shipping ?? 0);
+  const isShippingKept =
+    original && linkOf(order) !== "addition" && shipping === (original.shipping ?? 0);
   const isDiscounted = discount > 0 && !order.discount_code && discount !== original?.discount;
   const lines = [
     entry.paid_by && `Paid: ${paidByLabel(order, info)}`,

@@ -4,7 +4,20 @@ import { ALIAS_PREFIX, GUEST_PREFIX } from "../../../generated/constants.js";
 import { h } from "../../lib/dom.js";
 import { inLanguage } from "../../lib/i18n.js";
 import { paymentReference } from "../../lib/invoice.js";
-import { isOverdue, isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import { isOverdue } from "../../lib/invoice_terms.js";
+import {
+  allows,
+  amountToPay,
+  isCancelled,
+  isOwedOnDelivery,
+  isOwedOnInvoice,
+  isPlaced,
+  isReturned,
+  isShipped,
+  isUnpaid,
+  paymentOf,
+  stageOf,
+} from "../../lib/order_state.js";
 import { isOwnMethod } from "../../lib/own_method.js";
 import { distinctHolds, holdsOf, partnersOf, textsOf } from "./shipping_holds.js";
 
@@ -32,11 +45,14 @@ export const PACKER_FILTERS = ["to-pack", "packed", "on-hold", "shipped", "all"]
 /** The filters that many shops never need. They get a tab once they have orders. */
 export const RARE_FILTERS = ["on-invoice", "overdue"];
 
-const DELIVERY_LABELS = {
+const STAGE_LABELS = {
+  pending: ["Pending", ""],
+  unpaid: ["Unpaid", ""],
   open: ["To pack", "accent"],
   packed: ["Packed", "accent"],
   shipped: ["Shipped", "ok"],
   returned: ["Returned", ""],
+  cancelled: ["Cancelled", ""],
 };
 
 /** The labels that replace “Packed” and “Shipped” if the customer collects the order. */
@@ -70,25 +86,22 @@ export function isPickup(/** @type {Api.Order} */ { shipping_method: method }) {
 
 /** Return `[label, tone]` for an order's status, apart from its holds. */
 function stageLabel(order) {
-  const { status, delivery = "open" } = order;
-  if (order.payment_action) return ["Unpaid", ""];
-  if (status === "unpaid") return [order.clearing ? "Payment clearing" : "Unpaid", ""];
-  if (status === "cancelled") {
-    return [delivery === "returned" ? "Returned" : "Cancelled", ""];
-  }
-  if (delivery === "shipped" && order.staff_entry?.handed_over) return ["Handed over", "ok"];
-  const [label, tone] = DELIVERY_LABELS[delivery];
-  return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
+  if (order.payment_action) return STAGE_LABELS.unpaid;
+  if (paymentOf(order) === "clearing") return ["Payment clearing", ""];
+  if (isShipped(order) && order.staff_entry?.handed_over) return ["Handed over", "ok"];
+  const stage = isReturned(order) ? "returned" : stageOf(order);
+  const [label, tone] = STAGE_LABELS[stage] ?? STAGE_LABELS.open;
+  return [(isPickup(order) && PICKUP_LABELS[stage]) || label, tone];
 }
 
 /** Return `[label, tone]` for an order's status. */
 function statusLabel(order) {
-  const { status, delivery = "open" } = order;
+  const isOpen = stageOf(order) === "open";
   // A test payment stays under “To pack”, so that owners can try packing.
   const holds = holdsOf(order).filter(({ kind, level }) =>
-    delivery === "open" ? level !== "warning" && kind !== "test_payment" : level === "blocked",
+    isOpen ? level !== "warning" && kind !== "test_payment" : level === "blocked",
   );
-  return status === "placed" && holds.length > 0 ? holdLabel(holds) : stageLabel(order);
+  return isPlaced(order) && holds.length > 0 ? holdLabel(holds) : stageLabel(order);
 }
 
 /** Return `[label, tone]` for some holds. Staff need not act while goods or Stripe are awaited. */
@@ -113,20 +126,13 @@ export function isDisputed(/** @type {Api.Order} */ { disputes = [] }) {
 }
 
 /** Return whether staff still have to send the customer any money. */
-export function owesRefund(/** @type {Api.Order} */ { payment, refunds = [] }) {
-  return payment?.refund === "due" || refunds.some(({ status }) => status === "due");
+export function owesRefund(/** @type {Api.Order} */ { state }) {
+  return Boolean(state?.to_refund);
 }
 
-/** Return whether an order is placed, but has yet to be paid on delivery or on invoice. */
-export function awaitsLaterPayment(
-  /** @type {Api.Order} */ { status, payment, payment_method: method },
-) {
-  return status === "placed" && Boolean(method) && !payment;
-}
-
-/** Return whether whoever hands an order over has to collect its payment. */
-export function awaitsPaymentOnDelivery(/** @type {Api.Order} */ order) {
-  return awaitsLaterPayment(order) && order.payment_method?.id === "on_delivery";
+/** Return whether an order is placed, but cannot be refunded until its payment is recorded. */
+export function awaitsLaterPayment(/** @type {Api.Order} */ order) {
+  return isPlaced(order) && Boolean(order.payment_method) && allows(order, "confirm_payment");
 }
 
 /** Return the copies that were given for an order's returned units, including cancelled ones. */
@@ -165,28 +171,27 @@ function badge(label, tone = "") {
 
 /** Create the badge that says whether an order is paid, unless its `statusBadges` say so. */
 export function paymentBadge(order) {
-  const { status, payment, total } = order;
-  if (status === "unpaid" || awaitsLaterPayment(order)) return null;
+  const { payment, total } = order;
+  if (isUnpaid(order) || amountToPay(order) > 0) return null;
   if (payment?.test || isDisputed(order)) return null;
   if (total === 0) return badge("Nothing to pay");
   if (!payment) return badge("No payment recorded");
-  if (status === "placed") return badge("Paid", "ok");
+  if (isPlaced(order)) return badge("Paid", "ok");
   const refund = order.refunds?.at(-1);
   return refund && !refundBadge(order) ? badge(...refundLabel(order, refund)) : null;
 }
 
 /** Create the badges that show an order's status. Amber and red mean that staff must act. */
 export function statusBadges(order, account) {
-  const isShipped = order.delivery === "shipped";
-  const isOpen = order.status === "placed" && !isShipped;
+  const isOpen = isPlaced(order) && !isShipped(order);
   const holders = holdsOf(order).filter(({ by }) => by);
   const partners = partnersOf(order);
   return [
     badge(...statusLabel(order)),
-    holders.length > 0 && order.status === "unpaid" ? badge(...holdLabel(holders)) : null,
+    holders.length > 0 && isUnpaid(order) ? badge(...holdLabel(holders)) : null,
     order.test ? badge("Test order") : null,
     order.payment?.test ? badge("Test payment", isOpen ? "warn" : "") : null,
-    awaitsPaymentOnDelivery(order) ? badge("Pays on delivery", isShipped ? "warn" : "") : null,
+    isOwedOnDelivery(order) ? badge("Pays on delivery", isShipped(order) ? "warn" : "") : null,
     invoiceBadge(order),
     disputeBadge(order),
     refundBadge(order),
@@ -227,14 +232,14 @@ export function listOrders(/** @type {Pick<Api.Order, "id" | "number">[]} */ ord
 }
 
 function refundBadge(order) {
-  const { status, total, refunds = [] } = order;
+  const { total, refunds = [] } = order;
   const isOwed = refunds.length > 0 ? refunds.some((r) => isToBePaid(order, r)) : owesRefund(order);
   if (isOwed) return badge(doubtfulMatchNumber(order) ? "Check payment" : "Refund due", "bad");
   if (order.refunding) return badge("Refund pending");
   const held = refunds.find((r) => r.status === "due" || isStuck(r));
   if (held) return badge(...refundLabel(order, held));
   const owed = refunds.filter((refund) => !refund.not_owed);
-  if (status === "cancelled" || owed.length === 0) return null;
+  if (isCancelled(order) || owed.length === 0) return null;
   if (total === null) return badge("Has a refund"); // A packer gets no amounts.
   const isPartial = owed.reduce((sum, { amount, fee = 0 }) => sum + amount + fee, 0) < total;
   return badge(isPartial ? "Partly refunded" : "Refunded");
@@ -332,7 +337,7 @@ export function changeLabels(order) {
   return {
     ...CHANGE_LABELS,
     ...(isPickup(order) && PICKUP_LABELS),
-    ...(order.delivery === "returned" && { cancelled: "Returned" }),
+    ...(isReturned(order) && { cancelled: "Returned" }),
     text_corrected: textWording(order).change,
   };
 }

@@ -4,12 +4,12 @@
 
 import { ApiError } from "../../lib/api.js";
 import { formatMoney } from "../../lib/format.js";
+import { isOwedOnDelivery, unitsToShip } from "../../lib/order_state.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { getOrder, updateOrder } from "./order_api.js";
 import { listUnits, orderLink } from "./order_copies.js";
-import { awaitsPaymentOnDelivery, isPickup, orderName } from "./order_labels.js";
-import { Refundable } from "./refund_amounts.js";
+import { isPickup, orderName } from "./order_labels.js";
 import { partnersOf, problemHolds, textsOf } from "./shipping_holds.js";
 
 /** Fetch an order's partners. An addition names only its original, which names the others. */
@@ -78,7 +78,7 @@ export class PartnerChoices {
         );
       } else {
         const label = `Also mark order ${name} as ${status}`;
-        const hint = `Pack its items too: ${listUnits(new Refundable(partner).units, partner.lines)}.`;
+        const hint = `Pack its items too: ${listUnits(unitsToShip(partner), partner.lines)}.`;
         this.#boxes.set(partner, new CheckboxField(partner.id, label, { hint, checked: true }));
       }
     }
@@ -91,7 +91,7 @@ export class PartnerChoices {
   /** The notices about the amounts to collect for a shared parcel. A slip has only its own. */
   get amountNotices() {
     if (this.#boxes.size === 0) return [];
-    const unpaid = [this.order, ...this.#boxes.keys()].filter(awaitsPaymentOnDelivery);
+    const unpaid = [this.order, ...this.#boxes.keys()].filter(isOwedOnDelivery);
     return unpaid.map((order) =>
       warningNotice(
         `Collect ${formatMoney(order.total, order)} for order ${orderName(order)}`,

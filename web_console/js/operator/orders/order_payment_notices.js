@@ -2,7 +2,14 @@
 
 import { h, icon } from "../../lib/dom.js";
 import { formatIsoDate, formatMoney, plural } from "../../lib/format.js";
-import { isOverdue, isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import { isOverdue } from "../../lib/invoice_terms.js";
+import {
+  isCancelled,
+  isOwedOnInvoice,
+  isPlaced,
+  isUnpaid,
+  paymentOf,
+} from "../../lib/order_state.js";
 import { isOwnMethod } from "../../lib/own_method.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { holderName } from "./app_titles.js";
@@ -23,14 +30,12 @@ export function paymentNotices(order, shop, appTitles) {
 }
 
 /** Say until when an order waits for its payment and for pre-ordered goods, if it does. */
-export function describeWaiting(
-  /** @type {Api.Order} */ { status, clearing, pay_by: payBy, lines, changes },
-  shop,
-) {
+export function describeWaiting(/** @type {Api.Order} */ order, shop) {
+  const { pay_by: payBy, lines, changes } = order;
   const announced = (changes ?? []).filter((change) => change.ships_on).at(-1);
   const dates = lines.filter(({ waiting }) => waiting).map((line) => line.preorder_date);
   const sentences = [
-    status === "unpaid" && payBy && !clearing && `Payment is due by ${shop.formatDeadline(payBy)}.`,
+    paymentOf(order) === "awaited" && payBy && `Payment is due by ${shop.formatDeadline(payBy)}.`,
     dates.length > 0 &&
       `The whole order waits for goods promised for ${formatIsoDate(dates.sort().at(-1))}.`,
     dates.length > 0 &&
@@ -107,7 +112,8 @@ function doublePaymentNotice(order) {
   );
 }
 
-function delayNotice({ status, clearing, payment, payment_action: action, changes = [] }) {
+function delayNotice(order) {
+  const { clearing, payment_action: action, changes = [] } = order;
   if (action) {
     return neutralNotice(
       action.kind === "voucher"
@@ -119,15 +125,14 @@ function delayNotice({ status, clearing, payment, payment_action: action, change
   if (clearing) {
     return neutralNotice(
       "The payment is clearing",
-      status === "cancelled"
+      isCancelled(order)
         ? "Stripe cannot stop it. If the money arrives, the order will be listed under “Refund due”."
         : "The customer has chosen a method that takes days, such as a direct debit. Do not ship " +
             "yet. The order moves to “To pack” when the money arrives.",
     );
   }
   return (
-    status === "unpaid" &&
-    !payment &&
+    isUnpaid(order) &&
     changes.some(({ what }) => what === "payment_failed") &&
     neutralNotice(
       "The payment has failed",
@@ -157,7 +162,7 @@ function disputeNotice(order, { id, amount, status, reason, inquiry, due_by: due
   }
   const refunded = (order.refunds ?? []).reduce((sum, refund) => sum + refund.amount, 0);
   const next =
-    order.status === "placed" && refunded < Math.min(amount, order.total)
+    isPlaced(order) && refunded < Math.min(amount, order.total)
       ? "Ask the customer to pay again, or cancel or refund the order to correct your books. " +
         "The dispute counts towards that refund, so the money is not sent twice."
       : "Do not send that money again.";

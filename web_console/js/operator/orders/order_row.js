@@ -3,6 +3,7 @@
 import { h, setAttribute, setChildren, setText } from "../../lib/dom.js";
 import { formatMoney, plural } from "../../lib/format.js";
 import { isBilled } from "../../lib/invoice_terms.js";
+import { linkOf } from "../../lib/order_state.js";
 import { thumbnail } from "../items/thumbnails.js";
 import { storedLabel } from "../personal_text/line_texts.js";
 import { displayName, orderName, statusBadges, withCompany } from "./order_labels.js";
@@ -11,11 +12,13 @@ import { holdsOf } from "./shipping_holds.js";
 const THUMBNAILS_MAX = 3;
 
 /** Create the badges that tell the packer what is special about an order. */
-function packingBadges({ lines, staff_entry: entry, exchange_problem: problem }) {
+function packingBadges(order) {
+  const { lines, exchange_problem: problem } = order;
   const labels = [
     ...new Set(lines.filter(({ texts }) => texts).map(storedLabel)),
-    entry?.returned && !problem && "Exchange", // Otherwise the status says "Unsettled exchange".
-    entry?.replaces && "Replacement",
+    // With a problem, the status says "Unsettled exchange".
+    linkOf(order) === "exchange" && !problem && "Exchange",
+    linkOf(order) === "replacement" && "Replacement",
   ];
   return labels.map((label) => label && h("span", { class: "badge order-mark" }, label));
 }

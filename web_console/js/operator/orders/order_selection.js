@@ -3,6 +3,7 @@
 import { newIdempotencyKey } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
+import { allows, isUnshipped, stageOf } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { errorMessage, showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
@@ -15,7 +16,7 @@ import {
   openShippingDialog,
   partnerWarning,
 } from "./shipping_dialog.js";
-import { isHeldFor, mayShip, partnersOf, problemHolds } from "./shipping_holds.js";
+import { isHeldFor, partnersOf, problemHolds } from "./shipping_holds.js";
 import { setDelivery } from "./steps/delivery_steps.js";
 
 /** The selection. `element` is the action bar above the list, and `errors` lists failed orders. */
@@ -123,7 +124,7 @@ export class OrderSelection {
         : `${plural(orders.length, "order")}${this.more ? " and more" : ""}`,
     );
     this.element.hidden = orders.length === 0;
-    this.pickButton.hidden = !this.areToPack && !selected.some(isToBeFetched);
+    this.pickButton.hidden = !this.areToPack && !selected.some(isUnshipped);
     this.print.hidden = selected.length === 0;
     this.pack.hidden = !this.#movable.some(hasDelivery("open"));
     this.ship.hidden = !this.#movable.some(canLeave);
@@ -255,16 +256,12 @@ export function printButton(start, end, onclick) {
 
 /** Return a predicate for placed orders that have the given delivery status and may move on. */
 function hasDelivery(expected) {
-  return (order) => mayShip(order) && (order.delivery ?? "open") === expected;
+  return (order) => allows(order, "ship") && stageOf(order) === expected;
 }
 
 /** Return whether an order may be marked as shipped. A pickup must be ready to collect first. */
 function canLeave(order) {
   return hasDelivery("packed")(order) || (hasDelivery("open")(order) && !isPickup(order));
-}
-
-function isToBeFetched({ status, delivery = "open" }) {
-  return status !== "cancelled" && (delivery === "open" || delivery === "packed");
 }
 
 function pickupWarning(orders) {

@@ -5,10 +5,11 @@ import { h, setChildren } from "../../lib/dom.js";
 import { formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, loadLanguage, locale, ngettext, pgettext } from "../../lib/i18n.js";
 import { customerAddress, formatDay, labelledValues } from "../../lib/invoice.js";
+import { isCancelled, isOwedOnDelivery } from "../../lib/order_state.js";
 import { getItems } from "../items/item_api.js";
 import { markLineBreaks, textList } from "../personal_text/line_texts.js";
 import { attempt } from "../widgets/requests.js";
-import { awaitsPaymentOnDelivery, isGuest, orderName } from "./order_labels.js";
+import { isGuest, orderName } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 import { partnersOf, stampOf } from "./shipping_holds.js";
 
@@ -17,7 +18,7 @@ const TEXT_LINES_MAX = 12;
 
 /** Return an order's lines without the units that were refunded. A cancelled order keeps all. */
 function linesToPack(order) {
-  if (order.status === "cancelled") return order.lines;
+  if (isCancelled(order)) return order.lines;
   return new Refundable(order).lines
     .filter(({ left }) => left > 0)
     .map((line) => ({ ...line, quantity: line.left, ordered: line.quantity }));
@@ -137,7 +138,7 @@ export class PackingSlips {
           h("p", {}, formatDay(placedAt, this.shop.info)),
           method && h("p", { class: "slip-method" }, h("bdi", {}, method.name)),
           method?.pickup && h("p", {}, gettext("The customer collects this order")),
-          awaitsPaymentOnDelivery(order) &&
+          isOwedOnDelivery(order) &&
             h(
               "p",
               { class: "slip-method" },

@@ -3,6 +3,7 @@
 
 import { h } from "../../lib/dom.js";
 import { formatInteger, plural } from "../../lib/format.js";
+import { isCancelled } from "../../lib/order_state.js";
 import { storedLabel, textList } from "../personal_text/line_texts.js";
 import { listOrders } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
@@ -45,8 +46,8 @@ class ItemTotal {
  * @param {string} time the time of printing, as text
  */
 export function pickList(orders, time) {
-  const counted = orders.filter(({ status }) => status !== "cancelled");
-  const cancelled = orders.filter(({ status }) => status === "cancelled");
+  const counted = orders.filter((order) => !isCancelled(order));
+  const cancelled = orders.filter(isCancelled);
   const totals = addUp(counted);
   const units = totals.reduce((sum, total) => sum + total.units, 0);
   const headings = ["Quantity", "Product", "SKU", "Picked"];

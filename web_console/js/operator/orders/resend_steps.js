@@ -6,6 +6,7 @@ import { ApiError, api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { formatMoney, isolateText } from "../../lib/format.js";
 import { isOverdue, remindersOf } from "../../lib/invoice_terms.js";
+import { isUnpaid } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
@@ -36,7 +37,7 @@ const REFUSALS = {
 export const REMIND = { name: "remind", label: "Send reminder …", run: remind };
 
 export function resendConfirmation(/** @type {Api.Order} */ order, /** @type {Done} */ done) {
-  const mail = order.status === "unpaid" ? "request to pay" : "confirmation";
+  const mail = isUnpaid(order) ? "request to pay" : "confirmation";
   const title = `Resend the confirmation of order ${orderName(order)}?`;
   openResendDialog(order, done, { mail, title });
 }

@@ -6,6 +6,7 @@ import { ApiError } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { downloadFile } from "../../lib/download.js";
 import { plural } from "../../lib/format.js";
+import { isShipped } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { fieldRow, SelectField } from "../widgets/fields.js";
@@ -84,7 +85,7 @@ function addressNotices(orders, includesWarnings, waitsForPartner) {
     (reason) => `${reason}: ${listOrders(leftOut.filter((o) => reasonLeftOut(o) === reason))}.`,
   );
   const listed = orders.filter((order) => !reasonLeftOut(order));
-  const labelled = listed.filter((order) => order.tracking || order.delivery === "shipped");
+  const labelled = listed.filter((order) => order.tracking || isShipped(order));
   const title = `The file leaves out ${plural(leftOut.length, "order")}`;
   return [
     leftOut.length > 0 && h("div", { class: "typed" }, warningNotice(title, sentences.join("\n"))),

@@ -2,7 +2,8 @@
 // The warnings against packing or shipping orders, and the dialog that shows them.
 
 import { api } from "../../lib/api.js";
-import { isBilled, isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import { isBilled } from "../../lib/invoice_terms.js";
+import { isOwedOnInvoice } from "../../lib/order_state.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
 import { attempt } from "../widgets/requests.js";

@@ -2,12 +2,13 @@
 // The texts for the holds that the server lists in an order's `shipping_holds`.
 
 import { gettext } from "../../lib/i18n.js";
+import { isReturned, isShipped } from "../../lib/order_state.js";
 
 /**
  * @typedef {{ kind: string, level: string, by?: string | null, order?: string | null,
  *   number?: number | null, verified?: boolean }} Hold
  */
-/** @typedef {{ shipping_holds?: Hold[] | null, delivery?: string | null }} HeldOrder */
+/** @typedef {{ shipping_holds?: Hold[] | null, state?: Api.OrderState | null }} HeldOrder */
 
 /**
  * The texts for one kind of hold.
@@ -99,8 +100,8 @@ export const HOLD_TEXTS = {
 const UNCHECKED = { kind: "unchecked", level: "warning" };
 
 /** Return an order's holds, the most serious one first. */
-export function holdsOf(/** @type {HeldOrder} */ { shipping_holds: holds, delivery }) {
-  return holds ?? (delivery === "shipped" ? [] : [UNCHECKED]);
+export function holdsOf(/** @type {HeldOrder} */ order) {
+  return order.shipping_holds ?? (isShipped(order) ? [] : [UNCHECKED]);
 }
 
 /** Return the holds that speak against shipping an order, and do not just name its partners. */
@@ -119,11 +120,6 @@ export function partnersOf(/** @type {HeldOrder} */ order) {
 export function distinctHolds(/** @type {HeldOrder} */ order) {
   const holds = problemHolds(order);
   return holds.filter((hold) => hold === holds.find(({ kind }) => kind === hold.kind));
-}
-
-/** Return whether the shop lets staff pack and ship an order, perhaps after a warning. */
-export function mayShip(/** @type {Api.Order} */ order) {
-  return order.status === "placed" && holdsOf(order).every(({ level }) => level !== "blocked");
 }
 
 /**
@@ -148,6 +144,6 @@ export function stampOf(/** @type {HeldOrder} */ order) {
   const [hold] = problemHolds(order);
   if (!hold) return null;
   if (hold.level === "warning") return gettext("Check before shipping");
-  const { stamp } = order.delivery === "returned" ? HOLD_TEXTS.returned : textsOf(hold);
+  const { stamp } = isReturned(order) ? HOLD_TEXTS.returned : textsOf(hold);
   return stamp?.() ?? gettext("On hold: do not ship");
 }

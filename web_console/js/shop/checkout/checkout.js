@@ -2,6 +2,7 @@
 
 import { KEY_SECONDS_MAX } from "../../../generated/constants.js";
 import { api, newIdempotencyKey } from "../../lib/api.js";
+import { stageOf } from "../../lib/order_state.js";
 import { readStored, writeStored } from "../../lib/storage.js";
 import { Store } from "../../lib/store.js";
 import { fieldOf } from "../error_texts.js";
@@ -154,7 +155,7 @@ export class Checkout extends Store {
   }
 
   #onResponse(order) {
-    if (order.status === "pending") {
+    if (stageOf(order) === "pending") {
       this.#scheduleRetry("unknown");
       return;
     }

@@ -3,6 +3,7 @@
 import { announce, announceError } from "../../lib/announce.js";
 import { h, oncePerFrame } from "../../lib/dom.js";
 import { gettext, interpolateNodes } from "../../lib/i18n.js";
+import { isUnpaid } from "../../lib/order_state.js";
 import { offerFromCart, offerFromQuote } from "../cart/offer.js";
 import { unpaidOrderNotice } from "../cart/unpaid_order_notice.js";
 import { errorNotice, heading, redrawer, staleNotice } from "../components.js";
@@ -200,7 +201,7 @@ export function checkoutView(shop) {
     if (knownState === "refused") onRefusal(checkout.error);
     if (knownState === "placed")
       announce(
-        checkout.order.status === "unpaid"
+        isUnpaid(checkout.order)
           ? gettext("Your order is reserved and awaiting payment.")
           : gettext("Your order has been placed."),
       );

@@ -2,6 +2,7 @@
 
 import { announceError } from "../../lib/announce.js";
 import { gettext } from "../../lib/i18n.js";
+import { isPlaced } from "../../lib/order_state.js";
 import { Store } from "../../lib/store.js";
 import { checkPayment, startPayment } from "./order_api.js";
 
@@ -44,7 +45,7 @@ export class CardPayment extends Store {
     const step = this.#setState("checking");
     // If the check fails, the shop still learns of the payment from Stripe's webhook.
     const order = await checkPayment().catch(() => null);
-    if (step === this.#step) this.#setState(order?.status === "placed" ? "paid" : "unconfirmed");
+    if (step === this.#step) this.#setState(order && isPlaced(order) ? "paid" : "unconfirmed");
   }
 
   #setState(state, problem = null) {

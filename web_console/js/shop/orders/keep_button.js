@@ -5,6 +5,7 @@ import { ALIAS_PREFIX, GUEST_PREFIX } from "../../../generated/constants.js";
 import { ApiError } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
+import { stageOf } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { errorText } from "../error_texts.js";
 import { navigate } from "../router.js";
@@ -20,7 +21,7 @@ import { keepOrder } from "./guest_orders.js";
  */
 export function keepButton({ session, guestOrders }, order, onend) {
   const isFree = order.user?.startsWith(GUEST_PREFIX) && !order.user.startsWith(ALIAS_PREFIX);
-  if (!isFree || order.status === "pending" || session.isOperator) return null;
+  if (!isFree || stageOf(order) === "pending" || session.isOperator) return null;
   const button = h(
     "button",
     { type: "button", class: "button small", "data-focus": "keep", onclick: keep },

@@ -5,10 +5,10 @@ import { api } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
-import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import { amountToPay } from "../../lib/order_state.js";
 import { linkButton } from "../components.js";
 import { urlFor } from "../router.js";
-import { isDueOnDelivery, orderTitle, statusBadge } from "./order_labels.js";
+import { orderTitle, statusBadge } from "./order_labels.js";
 
 /** @typedef {Api.ListedAddition & { order?: Api.Order }} Addition */
 
@@ -67,8 +67,6 @@ function additionRow(/** @type {Addition} */ addition) {
 
 function amount(/** @type {Api.Order} */ order) {
   const total = formatMoney(order.total, order);
-  const isUnpaid = order.status === "unpaid" && !order.clearing;
-  const isDue = isUnpaid || isDueOnDelivery(order) || isOwedOnInvoice(order);
-  if (!isDue) return h("span", { class: "num" }, total);
+  if (amountToPay(order) === 0) return h("span", { class: "num" }, total);
   return h("strong", {}, interpolate(gettext("%(total)s to pay"), { total }));
 }

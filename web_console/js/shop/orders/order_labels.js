@@ -4,6 +4,14 @@ import { h } from "../../lib/dom.js";
 import { formatInteger, formatIsoDate, isolateText } from "../../lib/format.js";
 import { gettext, interpolate, ngettext, pgettext } from "../../lib/i18n.js";
 import { isBilled, remindersOf } from "../../lib/invoice_terms.js";
+import {
+  isCancelled,
+  isReturned,
+  isShipped,
+  isUnpaid,
+  paymentOf,
+  stageOf,
+} from "../../lib/order_state.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
 const DELIVERY_BADGES = {
@@ -56,24 +64,24 @@ export function orderTitle(order) {
 
 /** Create the badge that shows an order's status. */
 export function statusBadge(order) {
-  if (order.status === "pending")
+  if (stageOf(order) === "pending")
     return h(
       "span",
       { class: "badge warn" },
       h("span", { class: "spinner" }),
       pgettext("order status", "Pending"),
     );
-  if (order.status === "unpaid" && order.clearing && !order.payment_action)
+  if (paymentOf(order) === "clearing" && !order.payment_action)
     return h("span", { class: "badge accent dot" }, CHANGE_LABELS.clearing);
-  if (order.status === "unpaid" || isBilled(order))
+  if (isUnpaid(order) || isBilled(order))
     return h("span", { class: "badge warn dot" }, gettext("Awaiting payment"));
-  if (order.status === "cancelled" && !isReturned(order))
+  if (isCancelled(order) && !isReturned(order))
     return h(
       "span",
       { class: "badge" },
       isExpired(order) ? gettext("Not paid in time") : CHANGE_LABELS.cancelled,
     );
-  if (order.staff_entry?.handed_over && order.delivery === "shipped")
+  if (order.staff_entry?.handed_over && isShipped(order))
     return h("span", { class: "badge ok dot" }, gettext("Handed over"));
   if (order.lines.some((line) => line.waiting))
     return h("span", { class: "badge preorder" }, gettext("Pre-order"));
@@ -84,12 +92,7 @@ export function statusBadge(order) {
 /** Return whether an order was cancelled automatically because its payment deadline passed. */
 export function isExpired(order) {
   const cancellation = (order.changes ?? []).find((change) => change.what === "cancelled");
-  return order.status === "cancelled" && cancellation !== undefined && cancellation.by === null;
-}
-
-/** Return whether an order was shipped and then returned. */
-export function isReturned(order) {
-  return order.delivery === "returned";
+  return isCancelled(order) && cancellation !== undefined && cancellation.by === null;
 }
 
 /** Say which order has got a cancelled order's payment, or return undefined if none has. */
@@ -167,10 +170,4 @@ export function timeLeftText(seconds) {
   return interpolate(ngettext("%(count)s day left", "%(count)s days left", days), {
     count: formatInteger(days),
   });
-}
-
-/** Return whether the customer has yet to pay for an order on delivery or pickup. */
-export function isDueOnDelivery(/** @type {Api.Order} */ order) {
-  const { status, total, payment, payment_method: method } = order;
-  return status === "placed" && total > 0 && method?.id === "on_delivery" && !payment;
 }

@@ -3,6 +3,7 @@
 
 import { h, setChildren } from "../../lib/dom.js";
 import { gettext } from "../../lib/i18n.js";
+import { isUnpaid, stageOf } from "../../lib/order_state.js";
 import {
   emptyState,
   errorNotice,
@@ -21,9 +22,9 @@ const DAY_S = 86_400;
 
 /** Return the milliseconds until `orders` should be reloaded, or null if no polling is needed. */
 export function pollDelay(orders) {
-  if (orders.some((order) => order.status === "pending")) return PENDING_MS;
+  if (orders.some((order) => stageOf(order) === "pending")) return PENDING_MS;
   if (orders.some((order) => order.documents?.some(({ date }) => !date))) return PENDING_MS;
-  const unpaid = orders.filter((order) => order.status === "unpaid");
+  const unpaid = orders.filter(isUnpaid);
   if (unpaid.length === 0) return null;
   // A deadline of days implies a bank transfer, which is slow, so poll less often.
   return unpaid.some((order) => order.pay_by - Date.now() / 1000 < DAY_S) ? UNPAID_MS : TRANSFER_MS;

@@ -7,12 +7,13 @@ import { formatDeadline, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, interpolateNodes, ngettext } from "../../lib/i18n.js";
 import { exchangeNote, formatDay, paymentReference } from "../../lib/invoice.js";
 import { isOverdue } from "../../lib/invoice_terms.js";
+import { isOwedOnDelivery, isReturned } from "../../lib/order_state.js";
 import { isIban, isOwnMethod } from "../../lib/own_method.js";
 import { qrCode } from "../../lib/qr_code.js";
 import { linkButton } from "../components.js";
 import { linkedText } from "./linked_text.js";
 import { fetchTransferQr } from "./order_api.js";
-import { isDueOnDelivery, isExpired, isReturned, movedPaymentText } from "./order_labels.js";
+import { isExpired, movedPaymentText } from "./order_labels.js";
 import { isMovedToCart } from "./unpaid_order.js";
 
 const transferCodes = new Map(); // The elements by order id, so that each is requested once.
@@ -38,7 +39,7 @@ export function thankYouPanel(order, isGuest) {
         "You can track your order on this page. Create an account now to keep it in your order history.",
       )
     : gettext("You can track your order on this page.");
-  const isDue = isDueOnDelivery(order);
+  const isDue = isOwedOnDelivery(order);
   const total = formatMoney(order.total, order);
   return panel(
     "thanks",

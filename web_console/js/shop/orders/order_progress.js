@@ -3,7 +3,8 @@
 
 import { h, icon } from "../../lib/dom.js";
 import { gettext, pgettext } from "../../lib/i18n.js";
-import { changeLabel, isReturned } from "./order_labels.js";
+import { isPlaced, isReturned, isShipped, isUnpaid, stageOf } from "../../lib/order_state.js";
+import { changeLabel } from "./order_labels.js";
 
 /**
  * Create the list of steps, or return null if the order was cancelled or returned, is being refunded
@@ -12,18 +13,17 @@ import { changeLabel, isReturned } from "./order_labels.js";
  * @param {Api.Order} order
  */
 export function orderProgress(order) {
-  const { status, delivery, payment, payment_method: method } = order;
-  const isUnpaid = status === "unpaid";
-  if (status !== "placed" && !isUnpaid) return null;
+  const { payment, payment_method: method } = order;
+  if (!isPlaced(order) && !isUnpaid(order)) return null;
   if (isReturned(order) || order.refunding || order.staff_entry?.handed_over) return null;
 
   const isPaidLater = method?.id === "on_delivery" || order.invoice_days;
-  const isPaidFirst = isUnpaid || (payment && !isPaidLater);
+  const isPaidFirst = isUnpaid(order) || (payment && !isPaidLater);
   const steps = [
     { label: pgettext("order status", "Ordered"), isDone: true },
-    ...(isPaidFirst ? [{ label: changeLabel(order, "paid"), isDone: !isUnpaid }] : []),
-    { label: changeLabel(order, "packed"), isDone: delivery === "packed" },
-    { label: changeLabel(order, "shipped"), isDone: delivery === "shipped" },
+    ...(isPaidFirst ? [{ label: changeLabel(order, "paid"), isDone: !isUnpaid(order) }] : []),
+    { label: changeLabel(order, "packed"), isDone: stageOf(order) === "packed" },
+    { label: changeLabel(order, "shipped"), isDone: isShipped(order) },
   ];
   const reached = steps.findLastIndex((step) => step.isDone);
   return h(

@@ -4,15 +4,15 @@
 import { h } from "../../lib/dom.js";
 import { formatDateTime } from "../../lib/format.js";
 import { gettext } from "../../lib/i18n.js";
-import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import { allows, isOwedOnInvoice, paymentOf } from "../../lib/order_state.js";
 import { Store } from "../../lib/store.js";
 import { listOwnWithdrawals } from "../own_withdrawals.js";
 import { accessKey } from "./order_api.js";
 
 /** Return whether an order asks for a payment that an open withdrawal makes needless. */
 export function asksForPayment(/** @type {Api.Order} */ order) {
-  const isUnderWay = order.clearing && !order.payment_action;
-  return (order.status === "unpaid" && !isUnderWay) || isOwedOnInvoice(order);
+  const awaitsVoucher = paymentOf(order) === "clearing" && Boolean(order.payment_action);
+  return allows(order, "pay") || awaitsVoucher || isOwedOnInvoice(order);
 }
 
 /** The withdrawals of an order that is shown. */

@@ -4,13 +4,19 @@ import { h } from "../../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../../lib/format.js";
 import { gettext, interpolate, pgettext } from "../../lib/i18n.js";
 import { customerLines, labelledValues, paymentMethodName } from "../../lib/invoice.js";
-import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import {
+  isOwedOnDelivery,
+  isPlaced,
+  isUnpaid,
+  isUnshipped,
+  stageOf,
+} from "../../lib/order_state.js";
 import { trackingLink } from "../../lib/tracking_links.js";
 import { personalText } from "../cart/line_texts.js";
 import { totalRows } from "../cart/totals.js";
 import { deliveryTimeAfter } from "../items/order_delivery_time.js";
 import { preorderNote } from "../items/preorders.js";
-import { isDueOnDelivery, statusBadge } from "./order_labels.js";
+import { statusBadge } from "./order_labels.js";
 
 /**
  * @param products the `picture` and the `name` of each line, which follow the inventory
@@ -18,8 +24,9 @@ import { isDueOnDelivery, statusBadge } from "./order_labels.js";
  * @param isWithdrawn whether the customer is asked not to pay, because of a withdrawal
  */
 export function receipt(order, settings, products, dates, isWithdrawn) {
-  const isDue = isDueOnDelivery(order);
-  const isReceipt = order.status === "placed" && !isDue && !isOwedOnInvoice(order);
+  const isDue = isOwedOnDelivery(order);
+  const lacksPayment = order.total > 0 && order.payment_method && !order.payment;
+  const isReceipt = isPlaced(order) && !lacksPayment;
   const total = formatMoney(order.total, order);
   return h(
     "div",
@@ -45,7 +52,7 @@ export function receipt(order, settings, products, dates, isWithdrawn) {
         "div",
         { class: "row-s" },
         !isWithdrawn && statusBadge(order),
-        order.status === "placed" &&
+        isPlaced(order) &&
           h(
             "button",
             {
@@ -142,7 +149,7 @@ function deliveryDetails(order, settings, dates) {
   const described = (title, text) => [title, text && h("span", { class: "muted" }, `\n${text}`)];
   const time = shipping && deliveryTime(order, dates);
   // While an order is unpaid or owed on invoice, the panel above it has the payment instructions.
-  const isDue = order.status === "placed" && !order.payment && !order.invoice_days;
+  const isDue = isOwedOnDelivery(order);
   const details = [
     (name || address) && [addressLabel(order), customerLines(order)],
     order.billing_address && [gettext("Billing address"), billingLines(order)],
@@ -172,11 +179,10 @@ function deliveryDetails(order, settings, dates) {
 
 /** Return the order's delivery time, or "" once the customer no longer waits for the shop. */
 function deliveryTime(order, dates) {
-  const { status, delivery, shipping_method: shipping } = order;
-  const isReady = shipping.pickup && delivery === "packed";
-  const hasLeft = delivery === "shipped" || delivery === "returned";
-  if (status === "cancelled" || order.refunding || isReady || hasLeft) return "";
-  const awaitsTransfer = status === "unpaid" && order.payment_method?.id === "bank_transfer";
+  const { shipping_method: shipping } = order;
+  const isReady = shipping.pickup && stageOf(order) === "packed";
+  if (!isUnshipped(order) || order.refunding || isReady) return "";
+  const awaitsTransfer = isUnpaid(order) && order.payment_method?.id === "bank_transfer";
   return deliveryTimeAfter(shipping, dates, awaitsTransfer);
 }
 

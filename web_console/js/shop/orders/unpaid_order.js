@@ -2,6 +2,7 @@
 
 import { MOVED_TO_CART_NOTE } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
+import { allows, isUnpaid } from "../../lib/order_state.js";
 import { readStored, writeStored } from "../../lib/storage.js";
 import { Store } from "../../lib/store.js";
 
@@ -13,8 +14,8 @@ export function isMovedToCart({ changes, user }) {
 }
 
 /** Return whether an order should have been paid straight after its checkout, and was not. */
-function isInterrupted({ status, clearing, payment_method: method, staff_entry: entry }) {
-  return status === "unpaid" && !clearing && !entry && method?.id !== "bank_transfer";
+function isInterrupted(order) {
+  return allows(order, "cancel") && order.payment_method?.id !== "bank_transfer";
 }
 
 /**
@@ -51,11 +52,11 @@ export class UnpaidOrder extends Store {
   /** Take note of any order that has just been loaded. */
   update(order) {
     // An order never becomes unpaid again, so such a response is outdated.
-    const hasEnded = order.id === this.#order?.id && this.#order.status !== "unpaid";
+    const hasEnded = order.id === this.#order?.id && !isUnpaid(this.#order);
     if (order.user !== this.#user || hasEnded) return;
     if (isInterrupted(order)) this.follow(order);
     if (order.id !== this.#id && order.id !== this.#order?.id) return;
-    if (order.status !== "unpaid" && !isMovedToCart(order)) this.#forget(order.id);
+    if (!isUnpaid(order) && !isMovedToCart(order)) this.#forget(order.id);
     this.#setOrder(order);
   }
 
@@ -63,10 +64,10 @@ export class UnpaidOrder extends Store {
   async refresh() {
     const id = this.#id;
     if (id === null) {
-      if (this.#order?.status === "unpaid") this.#setOrder(null); // Another tab has seen its end.
+      if (this.#order && isUnpaid(this.#order)) this.#setOrder(null); // Another tab has seen its end.
       return;
     }
-    if (id === this.#order?.id && this.#order.status !== "unpaid") return;
+    if (id === this.#order?.id && !isUnpaid(this.#order)) return;
     try {
       const order = await api("GET", `/orders/${encodeURIComponent(id)}`);
       if (id === this.#id) this.update(order);

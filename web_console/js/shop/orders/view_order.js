@@ -8,7 +8,16 @@ import { h, setChildren, setText } from "../../lib/dom.js";
 import { formatDateTime } from "../../lib/format.js";
 import { gettext, pgettext } from "../../lib/i18n.js";
 import { testPaymentNote } from "../../lib/invoice.js";
-import { isOwedOnInvoice } from "../../lib/invoice_terms.js";
+import {
+  allows,
+  isCancelled,
+  isInPacking,
+  isOwedOnInvoice,
+  isPlaced,
+  isShipped,
+  isUnpaid,
+  stageOf,
+} from "../../lib/order_state.js";
 import { sleep } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { withRetry } from "../accounts/session.js";
@@ -45,9 +54,6 @@ import { withdrawalLink } from "./withdrawal_link.js";
 const SHIPMENT_MS = 30_000;
 const CARDS_WAIT_MS = 1000;
 
-const awaitsShipment = ({ status, delivery }) =>
-  status === "placed" && (delivery === "open" || delivery === "packed");
-
 export function orderView(shop) {
   const { inventory, session, settings } = shop;
   const body = h("div", { class: "stack-l" });
@@ -70,7 +76,7 @@ export function orderView(shop) {
 
   async function load(stale) {
     const [, id] = currentRoute().path;
-    const before = order?.id === id ? order.status : null;
+    const before = order?.id === id ? stageOf(order) : null;
     missing = null;
     const placed = currentRoute().query.has("placed") ? shop.checkout.takeNewOrder(id) : null;
     try {
@@ -81,7 +87,7 @@ export function orderView(shop) {
       order = null;
       return missing;
     }
-    if (order.status === "placed" && (before === "pending" || before === "unpaid")) {
+    if (isPlaced(order) && (before === "pending" || before === "unpaid")) {
       announce(
         before === "unpaid"
           ? gettext("Payment received. Your order has been placed.")
@@ -93,7 +99,7 @@ export function orderView(shop) {
       announce(gettext("The payment deadline for this order has passed."));
     shop.unpaidOrder.update(order);
     followUp();
-    if (order.status === "unpaid") setText(timeLeft, timeLeftText(order.pay_by));
+    if (isUnpaid(order)) setText(timeLeft, timeLeftText(order.pay_by));
     const loaded = order;
     const added = await loadAdditions(loaded);
     if (order === loaded) additions = added;
@@ -114,7 +120,7 @@ export function orderView(shop) {
     if (path[1] !== order.id || !(query.has("placed") || query.has("paid"))) return;
     thankedOrderId = order.id;
     replaceUrl(orderUrl()); // Neither a reload nor the Back button may repeat this.
-    if (order.status !== "unpaid" || order.payment_method?.id !== "stripe") return;
+    if (!isUnpaid(order) || order.payment_method?.id !== "stripe") return;
     if (query.has("paid")) cardPayment.check();
     else cardPayment.start();
   }
@@ -191,8 +197,8 @@ export function orderView(shop) {
 
   /** Create the panel above the receipt, if the order's status needs one. */
   function statusPanel() {
-    if (order.status === "unpaid") {
-      const mayCancel = order.user === session.user && !order.staff_entry;
+    if (isUnpaid(order)) {
+      const mayCancel = order.user === session.user && allows(order, "cancel");
       const ownerButtons = mayCancel && [
         !settings.closed && changeButtonFor(order),
         actionButton(gettext("Cancel order"), "quiet", cancelOrder),
@@ -202,11 +208,11 @@ export function orderView(shop) {
     }
     if (isOwedOnInvoice(order))
       return isWithdrawn() ? withdrawnPanel() : invoicePanel(order, settings);
-    if (order.status === "cancelled")
+    if (isCancelled(order))
       return cancellationPanel(order, actionButton(gettext("Order again"), "primary", reorder));
     if (order.invoice_days && order.payment) return paidInvoicePanel();
-    const isNew = order.status === "placed" && thankedOrderId === order.id;
-    return isNew && order.delivery !== "shipped" && thankYouPanel(order, session.isGuest);
+    const isNew = isPlaced(order) && thankedOrderId === order.id;
+    return isNew && !isShipped(order) && thankYouPanel(order, session.isGuest);
   }
 
   function historyCard() {
@@ -308,7 +314,7 @@ export function orderView(shop) {
     nextDelay: () =>
       order &&
       (pollDelay([order, ...additions.flatMap((each) => each.order ?? [])]) ??
-        (awaitsShipment(order) ? SHIPMENT_MS : null)),
+        (isInPacking(order) ? SHIPMENT_MS : null)),
   });
   settings.subscribe(view.redraw);
   shop.guestOrders.subscribe(view.reload);

@@ -6,6 +6,7 @@ import { ApiError, api } from "../../../lib/api.js";
 import { openDialog } from "../../../lib/dialog.js";
 import { h, setChildren } from "../../../lib/dom.js";
 import { formatInteger, formatMoney, isolateText } from "../../../lib/format.js";
+import { linkOf } from "../../../lib/order_state.js";
 import { itemSearch, stockSuffix } from "../../items/item_picker.js";
 import { variantName } from "../../items/item_values.js";
 import { createTextLabels, LineTexts, textList } from "../../personal_text/line_texts.js";
@@ -184,7 +185,7 @@ function summarise(order, quote, returned, wanted) {
   const today = quote.returned_value;
   const sold = quote.sold_value ?? today;
   const tax = order.prices_include_tax === false ? " plus tax" : "";
-  const isExchange = Boolean(order.staff_entry?.returned);
+  const isExchange = linkOf(order) === "exchange";
   const origin = isExchange
     ? "The returned items came from an earlier exchange."
     : `The returned items were sold for ${formatMoney(sold, order)}${tax}.`;

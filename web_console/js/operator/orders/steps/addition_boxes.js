@@ -5,6 +5,7 @@
 import { ApiError, newIdempotencyKey } from "../../../lib/api.js";
 import { openDialog } from "../../../lib/dialog.js";
 import { h } from "../../../lib/dom.js";
+import { isCancelled, isShipped } from "../../../lib/order_state.js";
 import { CheckboxField } from "../../widgets/form_dialog.js";
 import { getOrder, updateOrder } from "../order_api.js";
 import { listUnits, orderLink } from "../order_copies.js";
@@ -16,7 +17,7 @@ import { orderName } from "../order_labels.js";
 export async function loadAdditions(/** @type {Api.Order} */ { additions = [] }) {
   /** @type {Api.Order[]} */
   const loaded = await Promise.all(additions.map(({ id }) => getOrder(id)));
-  return loaded.filter(({ status }) => status !== "cancelled");
+  return loaded.filter((addition) => !isCancelled(addition));
 }
 
 /** The checkbox for one addition. */
@@ -27,14 +28,13 @@ export class AdditionBox extends CheckboxField {
    *   back. A shipped addition always starts unticked, because its goods may not have come back.
    */
   constructor(addition, { refund, checked }) {
-    const isShipped = addition.delivery === "shipped";
     const name = `the addition, order ${orderName(addition)}`;
     super(
       `also-${addition.id}`,
-      isShipped ? `Also mark ${name}, as returned` : `Also cancel ${name}`,
+      isShipped(addition) ? `Also mark ${name}, as returned` : `Also cancel ${name}`,
       {
         hint: `${listUnits(addition.lines, addition.lines)}. ${refund}`,
-        checked: checked && !isShipped,
+        checked: checked && !isShipped(addition),
       },
     );
     this.addition = addition;
@@ -49,7 +49,7 @@ export async function cancelAdditions(boxes, body) {
   /** @type {Failure[]} */
   const failures = [];
   for (const { addition } of boxes.filter((box) => box.value)) {
-    const returned = addition.delivery === "shipped" || undefined;
+    const returned = isShipped(addition) || undefined;
     try {
       await updateOrder(addition, "cancel", { ...body, returned }, { key: newIdempotencyKey() });
     } catch (error) {

@@ -3,9 +3,9 @@
 
 import { REFUND_KEY_SECONDS } from "../../../../generated/constants.js";
 import { isBilled, isOverdue } from "../../../lib/invoice_terms.js";
+import { allows, amountToPay, isShipped, paymentOf } from "../../../lib/order_state.js";
 import { needsRefund, relatedOrderName } from "../order_copies.js";
 import {
-  awaitsLaterPayment,
   doubtfulMatchNumber,
   hadServerError,
   isDisputed,
@@ -16,20 +16,12 @@ import {
   owesRefund,
 } from "../order_labels.js";
 import { REMIND } from "../resend_steps.js";
-import { isHeldFor, mayShip, problemHolds } from "../shipping_holds.js";
+import { isHeldFor, problemHolds } from "../shipping_holds.js";
 import { COLLECTED, PACK, PRINT, READY, SHIP, TRACKING, UNPACK } from "./delivery_steps.js";
 import { arrivalSteps, releaseStep } from "./hold_steps.js";
 import { ANOTHER_PAYMENT, CONFIRM_PAYMENT, EXTEND, MOVE } from "./payment_steps.js";
 import { confirmRefundStep, notOwedStep, settleStep } from "./refund_steps.js";
-import {
-  acceptProblem,
-  cancelStep,
-  EXCHANGE,
-  hasUnrefundedUnits,
-  isRefundable,
-  REFUND,
-  settleExchange,
-} from "./return_steps.js";
+import { acceptProblem, cancelStep, EXCHANGE, REFUND, settleExchange } from "./return_steps.js";
 
 /** @import { Problem } from "../order_copies.js" */
 
@@ -101,22 +93,21 @@ export function mainSteps(
 
 /** Return the definitions of the steps that an order waits for, the most urgent one first. */
 function awaitedSteps(/** @type {Api.Order} */ order) {
-  const { status, delivery = "open", refunds = [] } = order;
+  const { refunds = [] } = order;
   const [pack, handOver] = isPickup(order) ? [READY, COLLECTED] : [PACK, SHIP];
   const steps = [];
   const owed = refunds.find((refund) => isToBePaid(order, refund) && !mayNotBeOwed(order, refund));
   if (owed) steps.push(confirmRefundStep(owed));
-  if (status === "unpaid" && !order.clearing) steps.push(CONFIRM_PAYMENT);
-  if (mayShip(order) && delivery === "open") steps.push(pack, handOver);
-  if (mayShip(order) && delivery === "packed") steps.push(handOver);
-  if ((isShipped(order) && awaitsLaterPayment(order)) || isOverdue(order))
-    steps.push(CONFIRM_PAYMENT);
+  if (paymentOf(order) === "awaited") steps.push(CONFIRM_PAYMENT);
+  if (allows(order, "pack")) steps.push(pack);
+  if (allows(order, "ship")) steps.push(handOver);
+  if ((isShipped(order) && amountToPay(order) > 0) || isOverdue(order)) steps.push(CONFIRM_PAYMENT);
   return steps;
 }
 
 /** Return whether one of `otherSteps` is needed often enough to get a button of its own. */
 function isLikelyStep(/** @type {Api.Order} */ order, /** @type {Step} */ { name }) {
-  if (name === "print") return mayShip(order) && !isShipped(order);
+  if (name === "print") return allows(order, "ship");
   if (name === "exchange") return true;
   if (name === "remind") return isOverdue(order);
   if (name === "refund") return isShipped(order) && !owesRefund(order);
@@ -126,26 +117,20 @@ function isLikelyStep(/** @type {Api.Order} */ order, /** @type {Step} */ { name
 
 /** Return the definitions of the steps that are possible, but that the order does not wait for. */
 function otherSteps(/** @type {Api.Order} */ order, /** @type {Api.AppTitle[]} */ appTitles) {
-  const { status, delivery, payment } = order;
-  const isPayable = Boolean(order.total) || awaitsLaterPayment(order);
   return [
     ...(order.held_by ?? []).map((holder) => releaseStep(order, holder, appTitles)),
-    mayShip(order) && delivery === "packed" && UNPACK,
-    isShipped(order) && !isPickup(order) && TRACKING,
+    allows(order, "unpack") && UNPACK,
+    allows(order, "edit_tracking") && TRACKING,
     PRINT,
-    !payment && !order.clearing && isPayable && CONFIRM_PAYMENT,
+    allows(order, "confirm_payment") && CONFIRM_PAYMENT,
     isBilled(order) && Boolean(order.contact?.email) && REMIND,
     order.changes?.some(({ what }) => what === "refund_moved") && ANOTHER_PAYMENT,
-    status === "unpaid" && EXTEND,
-    isRefundable(order) && REFUND,
-    isShipped(order) && hasUnrefundedUnits(order) && EXCHANGE,
+    allows(order, "extend_payment") && EXTEND,
+    allows(order, "refund") && REFUND,
+    allows(order, "exchange") && EXCHANGE,
     COPY,
-    status !== "cancelled" && cancelStep(order),
+    allows(order, "cancel") && cancelStep(order),
   ];
-}
-
-function isShipped(/** @type {Api.Order} */ { status, delivery }) {
-  return status === "placed" && delivery === "shipped";
 }
 
 /** Return the steps for one of an order's refunds. */

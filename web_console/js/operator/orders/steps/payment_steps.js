@@ -6,6 +6,7 @@ import { ApiError } from "../../../lib/api.js";
 import { h, setChildren, setText } from "../../../lib/dom.js";
 import { formatMoney } from "../../../lib/format.js";
 import { parseInteger } from "../../../lib/input.js";
+import { isCancelled } from "../../../lib/order_state.js";
 import { warningNotice } from "../../widgets/error_notice.js";
 import { integerField } from "../../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../../widgets/form_dialog.js";
@@ -82,7 +83,7 @@ function confirmPayment(order, done, { shop }) {
     title: `Mark order ${orderName(order)} as paid?`,
     notice,
     description: `Confirm that you have received the full ${formatMoney(order.total, order)}.${
-      order.status === "cancelled"
+      isCancelled(order)
         ? " The order is cancelled, so it will be listed under “Refund due”, and the customer is " +
           "promised a refund. To deliver after all, click “Copy to new order” instead."
         : ""

@@ -5,6 +5,7 @@
 import { NOTE_CHARACTERS_MAX } from "../../../../generated/constants.js";
 import { api } from "../../../lib/api.js";
 import { formatMoney } from "../../../lib/format.js";
+import { allows, isShipped } from "../../../lib/order_state.js";
 import { toast } from "../../../lib/toast.js";
 import { openFormDialog, TextField } from "../../widgets/form_dialog.js";
 import { attempt } from "../../widgets/requests.js";
@@ -35,15 +36,6 @@ export const REFUND = {
     refundUnits(order, withSettlementOffer(order, done, options), options),
 };
 export const EXCHANGE = { name: "exchange", label: "Exchange …", run: exchange };
-
-export function hasUnrefundedUnits(/** @type {Api.Order} */ order) {
-  return new Refundable(order).lines.some(({ left }) => left > 0);
-}
-
-export function isRefundable(/** @type {Api.Order} */ order) {
-  if (order.status !== "placed" || awaitsLaterPayment(order) || order.refunding) return false;
-  return new Refundable(order).amount > 0 || hasUnrefundedUnits(order);
-}
 
 /** @param {Api.Order} order @param {Done} done @param {Pick<Options, "units" | "original">} options */
 function refundUnits(order, done, { units, original }) {
@@ -91,7 +83,7 @@ export async function settleExchange(
   const options = { ...context, original: returned && (await getOrder(originalId)) };
   if (!needsRefund(problem)) {
     await cancel(order, reload, options);
-  } else if (isRefundable(order) && account.hasPermission("payments")) {
+  } else if (allows(order, "refund") && account.hasPermission("payments")) {
     // Only staff know which items of a free order stand for the refunded ones.
     const units = problem.reason === "refund_missing" ? problem.units : [];
     refundUnits(order, withSettlementOffer(order, reload, options), { ...options, units });
@@ -124,19 +116,18 @@ export function acceptProblem(/** @type {Problem} */ { reason, free }, /** @type
   });
 }
 
-export function cancelStep(/** @type {Api.Order} */ { delivery }) {
-  const label = delivery === "shipped" ? "Mark as returned …" : "Cancel order …";
+export function cancelStep(/** @type {Api.Order} */ order) {
+  const label = isShipped(order) ? "Mark as returned …" : "Cancel order …";
   return { name: "cancel", label, className: "quiet away", run: cancel };
 }
 
 /** @type {Run} */
 async function cancel(order, done, options) {
   const name = `order ${orderName(order)}`;
-  const [title, confirmLabel, outcome] =
-    order.delivery === "shipped"
-      ? [`Mark ${name} as returned?`, "Mark as returned", "marked as returned"]
-      : [`Cancel ${name}?`, "Cancel order", "cancelled"];
-  const returned = order.delivery === "shipped" || undefined;
+  const [title, confirmLabel, outcome] = isShipped(order)
+    ? [`Mark ${name} as returned?`, "Mark as returned", "marked as returned"]
+    : [`Cancel ${name}?`, "Cancel order", "cancelled"];
+  const returned = isShipped(order) || undefined;
   const checked = !returned && !options.isReplacing;
   const boxes = (await loadAdditions(order)).map(
     (each) => new AdditionBox(each, { refund: describeCancellationRefund(each), checked }),
