@@ -47,6 +47,7 @@ from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import contacts, fulfilment, invoicing
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.order_rule import NOTHING, order_rule
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.declines import Declined
@@ -206,11 +207,11 @@ def _apply_decision(
     return rejection
 
 
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
 def _finish_restock(
-    tables: Tables, index: int, now: int, command: FinishRestock
-) -> CommandResult | None:
-    order = orders.by_id(tables, command.order)
-    return order and fulfilment.finish_restock(tables, order, command.refund)
+    tables: Tables, index: int, now: int, order: OrderRow, command: FinishRestock
+) -> CommandResult:
+    return fulfilment.finish_restock(tables, order, command.refund)
 
 
 def _change_stock(

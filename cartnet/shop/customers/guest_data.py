@@ -17,7 +17,7 @@ from cartnet.shop.customers.commands import EraseGuestOrder
 from cartnet.shop.customers.results import ErasedOrders
 from cartnet.shop.machines import old_rules
 from cartnet.shop.orders import contacts, exchanges
-from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.order_rule import NOTHING, order_rule
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import is_guest
 
@@ -54,16 +54,18 @@ def is_open(tables: Tables, now: int, order: OrderRow) -> bool:
     return checks_exchanges and exchanges.has_problem(tables, order)
 
 
+@order_rule(
+    waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=ErasedOrders(0)
+)
 def erase(
-    tables: Tables, now: int, command: EraseGuestOrder
+    tables: Tables, index: int, now: int, order: OrderRow, command: EraseGuestOrder
 ) -> ErasedOrders | CommandRejected:
     """Anonymise a guest's order, and erase the personal texts in the guest's cart.
 
     The order is skipped if its contact details no longer match the command's digest, or
     if it has moved to a registered account.
     """
-    order = orders.by_id(tables, command.order)
-    if order is None or not is_guest(order.username):
+    if not is_guest(order.username):
         return ErasedOrders(0)
     if contacts.digest(order.contact) != command.contact_digest:
         return ErasedOrders(0)

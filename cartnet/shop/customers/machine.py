@@ -17,7 +17,6 @@ from cartnet.shop.customers import (
 )
 from cartnet.shop.customers.commands import (
     ChangeOrderEmail,
-    EraseGuestOrder,
     RaiseEpoch,
     ReleaseName,
 )
@@ -51,12 +50,6 @@ def _delete(
     return deleted
 
 
-def _erase_guest_order(
-    tables: Tables, index: int, now: int, command: EraseGuestOrder
-) -> CommandResult:
-    return guest_data.erase(tables, now, command)
-
-
 def _change_email(
     tables: Tables, index: int, now: int, command: ChangeOrderEmail
 ) -> CommandResult | None:
@@ -75,5 +68,5 @@ def _release(
 
 SHARD: Final = Part(
     (EpochRow, ReleasedNameRow),
-    (_create, _delete, _erase_guest_order, _change_email, _raise_epoch, _release),
+    (_create, _delete, guest_data.erase, _change_email, _raise_epoch, _release),
 )

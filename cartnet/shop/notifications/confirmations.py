@@ -3,20 +3,17 @@
 The command only records an order event. The mail is sent like that of any other event.
 """
 
-from functools import partial
 from typing import Final
 
 from cartnet.base.limits import ORDER_CHANGES_MAX, RESENDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import contacts, events, fulfilment
-from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.order_rule import SWAP_AND_STEP, order_rule
 from cartnet.shop.orders.results import CONFIRMATION_RESENT
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -53,26 +50,17 @@ class ResendConfirmation(KeyedCommand, frozen=True, tag="resend_confirmation"):
     by: str | None = None
 
 
-def _resend_once(
-    tables: Tables, index: int, now: int, command: ResendConfirmation
-) -> CommandResult:
-    order = orders.by_id(tables, command.order)
-    if order is None or command.by is None:
-        return fulfilment.UNKNOWN
-    resend = partial(_resend, tables, now, order, command.by)
-    rejection = idempotency.apply_staff_command(
-        tables, index, now, command, command.by, resend
-    )
-    return rejection or orders.to_response(tables, orders.reload(tables, order))
-
-
+@order_rule(
+    waits_for=SWAP_AND_STEP,
+    keyed=True,
+    writes_documents=False,
+    if_missing=fulfilment.UNKNOWN,
+)
 def _resend(
-    tables: Tables, now: int, order: OrderRow, by: str
+    tables: Tables, index: int, now: int, order: OrderRow, command: ResendConfirmation
 ) -> CommandRejected | None:
     if order.placed_at is None:
         return fulfilment.PENDING
-    if rejection := fulfilment.check_not_busy(tables, order):
-        return rejection
     if order.stage == "cancelled":
         return CANCELLED
     if order.username == GUEST_PREFIX:
@@ -84,8 +72,8 @@ def _resend(
         return RESENT_TOO_OFTEN
     if order.counted_changes >= ORDER_CHANGES_MAX:
         return fulfilment.CHANGED_TOO_OFTEN
-    events.record(tables, now, order, CONFIRMATION_RESENT, by)
+    events.record(tables, now, order, CONFIRMATION_RESENT, command.by)
     return None
 
 
-SHARD: Final = Part((), (_resend_once,))
+SHARD: Final = Part((), (_resend,))

@@ -45,6 +45,7 @@ Read in this order::
     shard_ids.py          finds the shard of an order id
     event_reports.py      reports a shard's event count to the inventory
     feed_offsets.py       assigns feed offsets in the inventory's state machine
+    order_rule.py         the steps that surround every change of an order
     machine.py            lists the tables, and passes each command to its rule
     feed_handlers.py      handles the inventory's calls about feed offsets
     new_event_watch.py    tells readers that the feed has grown

@@ -7,7 +7,6 @@ from cartnet.replication.objects.commands import (
 )
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import (
     app_holds,
@@ -39,6 +38,8 @@ from cartnet.shop.orders.commands import (
 from cartnet.shop.orders.holds.flags import OrderFlagsRow
 from cartnet.shop.orders.holds.sync import sync
 from cartnet.shop.orders.move_to_cart import move_to_cart
+from cartnet.shop.orders.order_rule import NOTHING, SWAP_AND_STEP, order_rule
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.steps import planner
 from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
@@ -49,26 +50,19 @@ from cartnet.shop.orders.tables import (
     PaymentRow,
     ShardCountersRow,
 )
-from cartnet.shop.refunds import moves
+from cartnet.shop.refunds import moves, restocks
 from cartnet.shop.refunds.commands import MovePayment, RefundOrder
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 
-_KeyedStaffCommand = (
-    MarkOrder
-    | ConfirmRefund
-    | ExtendPayment
-    | RefundOrder
+_StaffChange = (
+    ExtendPayment
     | IssueInvoice
     | CorrectOrder
     | NoteOrder
-    | ShipOrder
     | HoldOrder
     | ReleaseOrder
     | AnnotateOrder
 )
-
-OrderCommand = CancelOrder | ConfirmPayment | MovePayment | _KeyedStaffCommand
-"""The commands by which staff or the customer change an existing order."""
 
 _ENTERED_BY_STAFF: Final = CommandRejected(
     "conflict",
@@ -76,11 +70,26 @@ _ENTERED_BY_STAFF: Final = CommandRejected(
     {"reason": "staff_entry"},
 )
 
+# Without the key, a retry could refund twice, undo a later change, or succeed after the
+# first attempt was rejected.
+_staff_rule: Final = order_rule(
+    waits_for=SWAP_AND_STEP,
+    keyed=True,
+    writes_documents=True,
+    if_missing=fulfilment.UNKNOWN,
+)
 
-def _apply_order_command(
-    tables: Tables, index: int, now: int, command: OrderCommand
+
+def _cancel_or_pay(
+    tables: Tables,
+    index: int,
+    now: int,
+    command: CancelOrder | ConfirmPayment | MovePayment,
 ) -> CommandResult:
-    """Apply a command to an order. Cancelling and paying need no idempotency key."""
+    """Apply a command that is safe to repeat, and that may come with a session.
+
+    The session is checked first, so that only its owner learns whether an order exists.
+    """
     user = command.by or session_user(tables, command.session, now)
     if user is None:
         return UNAUTHENTICATED
@@ -102,75 +111,87 @@ def _apply_order_command(
             result = rejection or orders.to_response(
                 tables, orders.reload(tables, order)
             )
-        case _:
-            result = _apply_staff_command_once(tables, index, now, order, command)
     return invoicing.write_due(tables, index, now, order, result)
 
 
-def _apply_staff_command_once(
+@_staff_rule
+def _change(
+    tables: Tables, index: int, now: int, order: OrderRow, command: _StaffChange
+) -> CommandRejected | None:
+    if order.placed_at is None:
+        return fulfilment.PENDING
+    match command:
+        case HoldOrder():
+            return app_holds.hold(tables, now, order, command)
+        case ReleaseOrder():
+            app_holds.release(tables, now, order, command)
+            return None
+        case AnnotateOrder():
+            return corrections.annotate(tables, now, order, command)
+        case ExtendPayment():
+            return fulfilment.extend_payment(tables, now, order, command)
+        case IssueInvoice():
+            return invoicing.issue(tables, index, now, order, command)
+        case CorrectOrder():
+            return _correct(tables, index, now, order, command)
+        case NoteOrder():
+            return corrections.add_note(tables, now, order, command)
+        case _:
+            assert_never(command)
+
+
+@_staff_rule
+def _confirm_refund(
+    tables: Tables, index: int, now: int, order: OrderRow, command: ConfirmRefund
+) -> CommandRejected | None:
+    return fulfilment.confirm_refund(tables, now, order, command)
+
+
+def _refund_and_restock(
+    tables: Tables, index: int, now: int, command: RefundOrder
+) -> CommandResult | None:
+    """Refund an order. Even a retry returns the restock that has yet to finish."""
+    result = _refund(tables, index, now, command)
+    if isinstance(result, Order) and (order := orders.by_id(tables, result.id)):
+        return restocks.find_pending(tables, order) or result
+    return result
+
+
+@_staff_rule
+def _refund(
+    tables: Tables, index: int, now: int, order: OrderRow, command: RefundOrder
+) -> CommandRejected | None:
+    if order.placed_at is None:
+        return fulfilment.PENDING
+    return exchange_refunds.refund(tables, index, now, order, command)
+
+
+def _deliver_if_visible(
+    tables: Tables, index: int, now: int, command: MarkOrder | ShipOrder
+) -> CommandResult | None:
+    """Hide other orders from a packer. Even a stored outcome would return the order."""
+    if command.as_packer:
+        order = orders.by_id(tables, command.order)
+        if order is None or not packing.is_changeable(tables, now, order):
+            return fulfilment.UNKNOWN
+    return _deliver(tables, index, now, command)
+
+
+@_staff_rule
+def _deliver(
     tables: Tables,
     index: int,
     now: int,
     order: OrderRow,
-    command: _KeyedStaffCommand,
-) -> CommandResult:
-    """Change an order for staff, unless the idempotency key has a stored outcome.
-
-    Without the key, a retry could refund twice, undo a later change, or succeed after
-    the first attempt was rejected.
-    """
-    if command.by is None:
-        return fulfilment.UNKNOWN
-    # This comes before the key, because a stored outcome returns the order too.
-    is_packer = isinstance(command, MarkOrder | ShipOrder) and command.as_packer
-    if is_packer and not packing.is_changeable(tables, now, order):
-        return fulfilment.UNKNOWN
-
-    def change() -> CommandRejected | None:
-        if rejection := fulfilment.check_not_busy(tables, order):
-            return rejection
-        if isinstance(command, ConfirmRefund):
-            return fulfilment.confirm_refund(tables, now, order, command)
-        if order.placed_at is None:
-            return fulfilment.PENDING
-        match command:
-            case MarkOrder() | ShipOrder() if is_packer and (
-                rejection := packing.check_step(tables, order, command)
-            ):
-                return rejection
-            case MarkOrder():
-                return _mark(tables, index, now, order, command)
-            case ShipOrder():
-                return fulfilment.ship(tables, now, order, command)
-            case HoldOrder():
-                return app_holds.hold(tables, now, order, command)
-            case ReleaseOrder():
-                app_holds.release(tables, now, order, command)
-                return None
-            case AnnotateOrder():
-                return corrections.annotate(tables, now, order, command)
-            case ExtendPayment():
-                return fulfilment.extend_payment(tables, now, order, command)
-            case RefundOrder():
-                return exchange_refunds.refund(tables, index, now, order, command)
-            case IssueInvoice():
-                return invoicing.issue(tables, index, now, order, command)
-            case CorrectOrder():
-                return _correct(tables, index, now, order, command)
-            case NoteOrder():
-                return corrections.add_note(tables, now, order, command)
-            case _:
-                assert_never(command)
-
-    rejection = idempotency.apply_staff_command(
-        tables, index, now, command, command.by, change
-    )
-    if rejection is not None:
+    command: MarkOrder | ShipOrder,
+) -> CommandRejected | None:
+    if order.placed_at is None:
+        return fulfilment.PENDING
+    if command.as_packer and (rejection := packing.check_step(tables, order, command)):
         return rejection
-    changed = orders.reload(tables, order)
-    if isinstance(command, RefundOrder):
-        return orders.response_or_saga(tables, changed)
-    return orders.to_response(tables, changed)
+    if isinstance(command, ShipOrder):
+        return fulfilment.ship(tables, now, order, command)
+    return _mark(tables, index, now, order, command)
 
 
 def _mark(
@@ -200,21 +221,18 @@ def _correct(
     return None
 
 
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=True, if_missing=None)
 def _expire(
-    tables: Tables, index: int, now: int, command: ExpireOrder
-) -> CommandResult | None:
-    order = orders.by_id(tables, command.order)
-    if order is None:
-        return None
-    result = fulfilment.expire(tables, now, order)
-    return invoicing.write_due(tables, index, now, order, result)
+    tables: Tables, index: int, now: int, order: OrderRow, command: ExpireOrder
+) -> CommandResult:
+    return fulfilment.expire(tables, now, order)
 
 
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
 def _store_legacy_documents(
-    tables: Tables, index: int, now: int, command: StoreLegacyDocuments
+    tables: Tables, index: int, now: int, order: OrderRow, command: StoreLegacyDocuments
 ) -> None:
-    if (order := orders.by_id(tables, command.order)) is not None:
-        invoicing.store_legacy(tables, order, command)
+    invoicing.store_legacy(tables, order, command)
 
 
 def _assign_offsets(
@@ -225,7 +243,16 @@ def _assign_offsets(
 
 SHARD: Final = Part(
     (OrderRow, ShardCountersRow, OrderEventRow, HoldRow, PaymentRow, OrderFlagsRow),
-    (_apply_order_command, _expire, _store_legacy_documents, sync),
+    (
+        _cancel_or_pay,
+        _change,
+        _confirm_refund,
+        _refund_and_restock,
+        _deliver_if_visible,
+        _expire,
+        _store_legacy_documents,
+        sync,
+    ),
 )
 
 INVENTORY: Final = Part((InventoryCountersRow, FeedOffsetsRow), (_assign_offsets,))

@@ -5,8 +5,9 @@ from typing import Final
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.machine import Part
-from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.order_rule import NOTHING, order_rule
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.payments import clearing, sessions, unmatched
 from cartnet.shop.payments.commands import (
     ClosePaymentSession,
@@ -19,29 +20,26 @@ from cartnet.shop.payments.commands import (
 from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
 
 
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
 def _open_session(
-    tables: Tables, index: int, now: int, command: OpenPaymentSession
-) -> CommandResult | None:
-    order = orders.by_id(tables, command.order)
-    return order and sessions.open_session(tables, now, order, command)
+    tables: Tables, index: int, now: int, order: OrderRow, command: OpenPaymentSession
+) -> CommandResult:
+    return sessions.open_session(tables, now, order, command)
 
 
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
 def _close_session(
-    tables: Tables, index: int, now: int, command: ClosePaymentSession
-) -> CommandResult | None:
-    order = orders.by_id(tables, command.order)
-    if order is None:
-        return None
+    tables: Tables, index: int, now: int, order: OrderRow, command: ClosePaymentSession
+) -> CommandResult:
     sessions.close_session(tables, order, command)
     return orders.to_response(tables, orders.reload(tables, order))
 
 
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
 def _update_clearing(
-    tables: Tables, index: int, now: int, command: UpdateClearing
-) -> CommandResult:
-    if (order := orders.by_id(tables, command.order)) is not None:
-        clearing.update(tables, now, order, command)
-    return NoResult()
+    tables: Tables, index: int, now: int, order: OrderRow, command: UpdateClearing
+) -> None:
+    clearing.update(tables, now, order, command)
 
 
 def _record_unmatched(

@@ -15,8 +15,8 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import contacts, events
-from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
+from cartnet.shop.orders.order_rule import NOTHING, order_rule
 from cartnet.shop.orders.results import DELAYED, SWAPPED
 from cartnet.shop.orders.swap_history.reads import (
     decode_swaps,
@@ -141,9 +141,11 @@ def is_reachable(order: OrderRow) -> bool:
     return has_email and order.counted_changes < APP_CHANGES_MAX
 
 
-def _announce(tables: Tables, index: int, now: int, command: AnnounceDelay) -> None:
-    order = orders.by_id(tables, command.order)
-    if order is None or not order.waits_for(command.item) or not is_reachable(order):
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
+def _announce(
+    tables: Tables, index: int, now: int, order: OrderRow, command: AnnounceDelay
+) -> None:
+    if not order.waits_for(command.item) or not is_reachable(order):
         return
     delays = find_delays(tables, order, events.history(tables, order))
     # A simultaneous announcement for another item may have mailed the same day.

@@ -10,8 +10,8 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import daily_notices, revocations
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import contacts, events
-from cartnet.shop.orders.rules import by_id
-from cartnet.shop.orders.tables import InventoryCountersRow
+from cartnet.shop.orders.order_rule import NOTHING, order_rule
+from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
 from cartnet.shop.unsubscribes.commands import (
     CreateUnsubscribeKey,
     EraseUnsubscribe,
@@ -70,12 +70,12 @@ def _erase(
     return None
 
 
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
 def _remove_consent(
-    tables: Tables, index: int, now: int, command: RemoveConsent
+    tables: Tables, index: int, now: int, order: OrderRow, command: RemoveConsent
 ) -> None:
     """Remove an order's consent without a mail, however often the order changed."""
-    order = by_id(tables, command.order)
-    if order is None or contacts.digest(order.contact) != command.replaces:
+    if contacts.digest(order.contact) != command.replaces:
         return
     contact = contacts.decode_stored(order.contact)
     if contact.marketing_consent is not None:

@@ -19,6 +19,7 @@ from cartnet.shop.orders.events import record
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX
 from cartnet.shop.orders.holds.flags import OrderFlagsRow, Withdrawal
 from cartnet.shop.orders.holds.reads import find_held_from_outside, find_obstacles
+from cartnet.shop.orders.order_rule import NOTHING, order_rule
 from cartnet.shop.orders.responses import prefetch
 from cartnet.shop.orders.results import HELD, RELEASED
 from cartnet.shop.orders.tables import OrderRow
@@ -56,9 +57,11 @@ class FlagsPage(msgspec.Struct, frozen=True):
     next: int | None
 
 
-def sync(tables: Tables, index: int, now: int, command: SyncHolds) -> None:
-    order = orders.by_id(tables, command.order)
-    if order is None or order.placed_at is None:
+@order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)
+def sync(
+    tables: Tables, index: int, now: int, order: OrderRow, command: SyncHolds
+) -> None:
+    if order.placed_at is None:
         return
     # Store the flag first, because the holds are derived from it.
     flag = replace(_flags_of(tables, order), withdrawal=command.withdrawal)

@@ -1,0 +1,87 @@
+"""The steps that surround a change of an order in a shard's state machine."""
+
+from collections.abc import Callable
+from enum import Enum, auto
+from typing import Any, Final, get_type_hints
+
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.machine import Rule
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.orders import invoicing
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.fulfilment import SWAPPING, check_not_busy
+from cartnet.shop.orders.tables import OrderRow
+
+type Change = Callable[[Tables, int, int, OrderRow, Any], CommandResult | None]
+"""A rule that also gets its command's order, after the time."""
+
+
+class Wait(Enum):
+    """The unfinished work on an order during which a rule responds ``unavailable``."""
+
+    NOTHING = auto()
+    SWAP = auto()
+    SWAP_AND_STEP = auto()
+
+    def check(self, tables: Tables, order: OrderRow) -> CommandRejected | None:
+        if self is Wait.SWAP_AND_STEP:
+            return check_not_busy(tables, order)
+        is_swapping = self is Wait.SWAP and order.pending_swap is not None
+        return SWAPPING if is_swapping else None
+
+
+NOTHING: Final = Wait.NOTHING
+SWAP: Final = Wait.SWAP
+SWAP_AND_STEP: Final = Wait.SWAP_AND_STEP
+
+
+def order_rule(
+    *,
+    waits_for: Wait,
+    keyed: bool,
+    writes_documents: bool,
+    if_missing: CommandResult | None,
+) -> Callable[[Change], Rule]:
+    """Turn a change of the order ``command.order`` into a rule.
+
+    The rule finds the order, returns any stored outcome, waits, applies the change,
+    stores the outcome, and writes the documents that are due. No argument has a
+    default, because each is a decision, and old logs must replay with the same one.
+
+    :param keyed: Whether it is a change by staff whose idempotency key stores the
+        outcome. The change then returns only a rejection or None, and the rule responds
+        with the order.
+    :param if_missing: The result if the order does not exist.
+    """
+
+    def decorate(change: Change) -> Rule:
+        def rule(
+            tables: Tables, index: int, now: int, command: Any
+        ) -> CommandResult | None:
+            order = orders.by_id(tables, command.order)
+            if order is None or (keyed and command.by is None):
+                return if_missing
+
+            def apply() -> Any:
+                wait = waits_for.check(tables, order)
+                return wait or change(tables, index, now, order, command)
+
+            result: CommandResult | None
+            if keyed:
+                result = idempotency.apply_staff_command(
+                    tables, index, now, command, command.by, apply
+                ) or orders.to_response(tables, orders.reload(tables, order))
+            else:
+                result = apply()
+            if not writes_documents:
+                return result
+            return invoicing.write_due(tables, index, now, order, result or NoResult())
+
+        # The state machine finds a rule's commands in this annotation.
+        rule.__annotations__ = {"command": get_type_hints(change)["command"]}
+        return rule
+
+    return decorate
