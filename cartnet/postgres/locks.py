@@ -57,8 +57,9 @@ from cartnet.shop.orders.tables import (
     OrderEventRow,
     OrderRow,
     PaymentRow,
+    PaymentSessionRow,
 )
-from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
+from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.pricing.tables import CurrencyRow
 from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds.tables import DisputeRow, RefundRow

@@ -294,7 +294,7 @@ CAUSES: Final = (
     ),
     Cause(
         "cancel_order",
-        "shop.payments.sessions:CLEARING",
+        "shop.orders.payment_sessions:CLEARING",
         "A customer tries to cancel an order whose payment is on its way",
         "clearing",
     ),

@@ -27,7 +27,7 @@ from cartnet.shop.checkout.commands import (
 from cartnet.shop.checkout.exchange_restocks import units_left
 from cartnet.shop.checkout.stock_corrections import (
     OF_ORDER,
-    Withdrawal,
+    Deduction,
     WorkingCopy,
     allocation_of,
     code_of,
@@ -47,9 +47,9 @@ from cartnet.shop.discounts import once
 from cartnet.shop.discounts.tables import CodeUseRow, DiscountRow
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.return_plans import is_restocked_in_full
 from cartnet.shop.orders.swap_history.reads import done_swaps, first_lines
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.refunds.reconciliation import is_restocked_in_full
 from cartnet.shop.swaps.reconciliation import record_swap
 
 _UNUSED_REFUND_ID: Final = 0
@@ -69,7 +69,7 @@ def undo_lost_orders(
 
 def repeat_lost_allocations(
     shard: WorkingCopy, shard_id: str, inventory: WorkingCopy
-) -> Iterator[Withdrawal]:
+) -> Iterator[Deduction]:
     """Allocate stock again to the placed orders that the inventory has lost."""
     placed = shard.column("SELECT log_index FROM orders WHERE placed_at IS NOT NULL")
     for index in sorted(placed - _allocated(shard, shard_id, inventory)):
@@ -118,7 +118,7 @@ def _undo_allocation(inventory: WorkingCopy, allocation: AllocationRow) -> None:
 
 def reallocate(
     inventory: WorkingCopy, shard: WorkingCopy, shard_id: str, order: OrderRow
-) -> Withdrawal:
+) -> Deduction:
     """Allocate an order's stock again, on the terms on which it was sold.
 
     The caller must restock any units that the order's refunds have returned.
@@ -132,13 +132,13 @@ def reallocate(
         record_swap(inventory, shard_id, swap)
     allocation = objects.get(AllocationRow, (shard_id, order.log_index))
     assert allocation is not None, "it was just added"
-    if is_restocked_in_full(shard, order):
+    if is_restocked_in_full(shard.objects, order):
         objects.put(replace(allocation, discount_code=None))
         objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
         note = f"{describe(allocation)} is cancelled: its items stay in stock"
-        return Withdrawal(Counter(), note)
+        return Deduction(Counter(), note)
     note = f"{describe(allocation)} is kept: its items are taken from stock again"
-    return Withdrawal(units_of(allocation), note, order)
+    return Deduction(units_of(allocation), note, order)
 
 
 def _allocation_for(
@@ -198,14 +198,14 @@ def recount_codes(inventory: WorkingCopy) -> list[str]:
     ]
 
 
-def repeat_code_uses(inventory: WorkingCopy, withdrawals: Iterable[Withdrawal]) -> None:
+def repeat_code_uses(inventory: WorkingCopy, deductions: Iterable[Deduction]) -> None:
     """Record the uses of once-only codes by the orders that have their code again.
 
     Call this after all restocks, because they give uses back. Other orders are left
     alone: one from before its code became once-only rightly has no use.
     """
     objects = inventory.objects
-    for order in filter(None, (each.code_user for each in withdrawals)):
+    for order in filter(None, (each.code_user for each in deductions)):
         key = order.order_id.rpartition("-")[0], order.log_index
         code = allocation_of(inventory, key).discount_code
         if code is None or (salt := once.salt_of(objects, code)) is None:

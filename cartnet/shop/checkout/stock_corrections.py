@@ -6,12 +6,12 @@ moves stock has a ``reconciliation.py``, whose rules make the inventory match a 
 They run in ``cartnet restore`` and ``cartnet copy``, and never in a state machine.
 
 Stock stays conserved throughout (guarantee S7). A rule that has to take units from
-stock returns a :class:`Withdrawal`, which is carried out after all restocks, so that
+stock returns a :class:`Deduction`, which is carried out after all restocks, so that
 the restocked units are available to it.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Final, NamedTuple, Protocol
 
 from msgspec.structs import replace
@@ -23,13 +23,11 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import view
 from cartnet.shop.catalogue.tables import ItemRow
-from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.checkout.units import units_of
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
-from cartnet.shop.refunds.results import RefundedLine
 
 OF_ORDER: Final = "group_id = ? AND order_index = ?"
 
@@ -50,7 +48,7 @@ class WorkingCopy(Protocol):
         """Return the distinct values of a query that selects one integer column."""
 
 
-class Withdrawal(NamedTuple):
+class Deduction(NamedTuple):
     """Units that have to be taken from stock, with the reason to show to the user.
 
     :ivar code_user: the order, if the correction has given it its discount code again.
@@ -61,16 +59,16 @@ class Withdrawal(NamedTuple):
     code_user: OrderRow | None = None
 
 
-def withdraw(inventory: WorkingCopy, withdrawal: Withdrawal) -> str:
+def deduct(inventory: WorkingCopy, deduction: Deduction) -> str:
     """Take units from stock, and return the note for the user.
 
     If too few units are in stock, the shortfall is recorded as stock added by staff.
     If the item's stock is not tracked, the whole quantity is recorded that way, as it
     is in an ordinary sale.
     """
-    objects, note = inventory.objects, withdrawal.note
+    objects, note = inventory.objects, deduction.note
     inventory.index += 1
-    for item_id, quantity in withdrawal.units.items():
+    for item_id, quantity in deduction.units.items():
         item = view.get(objects, item_id)
         assert item is not None, "an allocated item keeps its row"
         added = max(0, quantity - item.stock) if item.track_stock else quantity
@@ -88,12 +86,12 @@ def withdraw(inventory: WorkingCopy, withdrawal: Withdrawal) -> str:
 
 def move_units(
     inventory: WorkingCopy, order: tuple[str, int], taken: Counter[str], note: str
-) -> Withdrawal:
-    """Restock the negative units of ``taken``, and return the others to withdraw."""
+) -> Deduction:
+    """Restock the negative units of ``taken``, and return the others to deduct."""
     inventory.index += 1
     catalogue.restock(inventory.objects, inventory.index, (-taken).items())
     name = describe(allocation_of(inventory, order))
-    return Withdrawal(+taken, f"{name} {note}")
+    return Deduction(+taken, f"{name} {note}")
 
 
 def ensure_item(inventory: WorkingCopy, item: str, name: str, price: int) -> None:
@@ -142,10 +140,6 @@ def note_on_order(shard: WorkingCopy, order_id: str, note: str) -> str:
     order = orders.by_id(shard.objects, order_id)
     number = f" (order number {order.number})" if order and order.number else ""
     return f"order {order_id} {note}{number}"
-
-
-def describe_lines(lines: Iterable[RequestedLine | RefundedLine]) -> str:
-    return describe_units({line.item: line.quantity for line in lines})
 
 
 def describe_units(units: Mapping[str, int]) -> str:

@@ -14,11 +14,13 @@ Read in this order::
     copies.py             finds the orders that staff have copied from an order
     owners.py             decides who owns an order, and transfers it
     unit_counts.py        counts an order's units as sold, exchanged or owed
-    return_plans.py       decides which units are restocked after an exchange
+    return_plans.py       decides which units a refund or a cancellation restocks
     exchange_refunds.py   refunds an order, and ends the exchange that it names
     exchanges.py          finds the exchanges whose two orders no longer agree
     holds/                derives the reasons not to ship an order
     fulfilment.py         payment, shipping, cancellation and refund
+    payment_sessions.py   reads how a Stripe Checkout session affects an order
+    late_payments.py      recognises a late payment that a successor already has
     packing.py            limits the orders and the changes of the right `packing`
     app_holds.py          lets apps and other programs hold an order, and release it
     deadlines.py          reads and moves an unpaid order's deadline

@@ -1,7 +1,7 @@
 """Reads and moves a payment deadline, which the review of a restore may postpone.
 
 Times are on the replicated clock. ``grace`` is the time for which the order's stock is
-held after its deadline (:func:`cartnet.shop.payments.sessions.grace_seconds`).
+held after its deadline (:func:`cartnet.shop.orders.payment_sessions.grace_seconds`).
 """
 
 from msgspec.structs import replace

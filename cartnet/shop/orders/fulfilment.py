@@ -34,15 +34,15 @@ from cartnet.shop.orders.due_dates import with_due_date
 from cartnet.shop.orders.events import history, record, tracking_numbers
 from cartnet.shop.orders.holds.reads import find_obstacles
 from cartnet.shop.orders.holds.refunded import is_paid_back
+from cartnet.shop.orders.late_payments import match_with_successor
 from cartnet.shop.orders.links import is_exchange
+from cartnet.shop.orders.payment_sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.orders.references import normalise_tracking
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.return_plans import EXCHANGING, plan_cancellation
 from cartnet.shop.orders.steps.tables import check_idle
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 from cartnet.shop.orders.unit_counts import count_if_exchanged, is_counting, to_lines
-from cartnet.shop.payments.late import match_with_successor
-from cartnet.shop.payments.sessions import CLEARING, grace_seconds, is_clearing
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import history as refund_history
 from cartnet.shop.refunds import moves, restocks, shipping_hold

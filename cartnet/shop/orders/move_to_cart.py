@@ -17,10 +17,9 @@ from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.carts.texts import LineText, Texts, count_units, decode_texts
 from cartnet.shop.orders import fulfilment
 from cartnet.shop.orders.commands import CancelOrder
+from cartnet.shop.orders.payment_sessions import CLEARING
 from cartnet.shop.orders.results import Order
-from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.payments.sessions import CLEARING
-from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.orders.tables import OrderRow, PaymentSessionRow
 
 MOVED_TO_CART_NOTE: Final = "moved back to the cart"
 """The note on the cancellation of an order that was moved back to the cart.

@@ -15,6 +15,11 @@ from cartnet.shop.documents.tables import DocumentRow
 from cartnet.shop.machines.callers import names_of
 from cartnet.shop.orders import contacts, deadlines
 from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders.payment_sessions import (
+    action_of,
+    grace_seconds,
+    is_clearing_after,
+)
 from cartnet.shop.orders.results import (
     DELETED_META,
     SWAPPED,
@@ -31,9 +36,8 @@ from cartnet.shop.orders.tables import (
     OrderLineRow,
     OrderRow,
     PaymentRow,
+    PaymentSessionRow,
 )
-from cartnet.shop.payments.sessions import action_of, grace_seconds, is_clearing_after
-from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.pricing.results import Breakdown, Charge
 from cartnet.shop.pricing.tables import CurrencyRow

@@ -1,10 +1,12 @@
-"""Decides which units a refund or a cancellation restocks after an exchange."""
+"""Decides which units a refund or a cancellation restocks."""
 
 from typing import Final
 
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.orders import events
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.orders.unit_counts import (
     UnitCounts,
     to_lines,
@@ -13,7 +15,7 @@ from cartnet.shop.orders.unit_counts import (
 )
 from cartnet.shop.refunds import history
 from cartnet.shop.refunds.commands import RefundOrder
-from cartnet.shop.refunds.restocks import ReturnPlan, plan_of
+from cartnet.shop.refunds.restocks import ReturnPlan, decode_plan, plan_of
 
 EXCHANGING: Final = CommandRejected(
     "unavailable", "This order's items are being exchanged: try again in a moment."
@@ -53,3 +55,19 @@ def _is_all_back(
         return False
     refunds = history.rows_of(tables, counts.row)
     return all(row.restock or not plan_of(row).sold for row in refunds)
+
+
+def is_restocked_in_full(tables: Tables, order: OrderRow) -> bool:
+    """Return whether an order's cancellation has returned all its units to stock.
+
+    Without a return plan, that is assumed unless the order already had a refund. Its
+    units are then restocked refund by refund instead.
+    """
+    if order.return_plan is not None:
+        return decode_plan(order.return_plan).is_whole
+    changes = events.changes(tables, order, None)
+    for count, change in enumerate(changes, 1):
+        if change.what == "cancelled":
+            refunds, _ = history.after_changes(tables, order, changes[:count])
+            return not refunds
+    return False

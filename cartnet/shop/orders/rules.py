@@ -36,10 +36,10 @@ from cartnet.shop.orders.tables import (
     OrderLineRow,
     OrderRow,
     PaymentRow,
+    PaymentSessionRow,
     ShardCountersRow,
 )
 from cartnet.shop.orders.views import for_download
-from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.pricing.order_prices import encode_breakdown
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds import restocks

@@ -2,12 +2,11 @@
 
 Read in this order::
 
-    tables.py     payment sessions and unmatched payments
-    commands.py   the commands that change them
+    tables.py     the unmatched payments
+    commands.py   the commands that change them, and payment sessions
     sessions.py   opens and closes payment sessions in a shard's state machine
     clearing.py   records in a shard that a payment is still clearing, or has failed
     unmatched.py  records unmatched payments in the inventory's state machine
-    late.py       recognises a late payment that a successor already has
     machine.py    lists the tables, and passes each command to its rule
     results.py    the commands' results, and the API's responses
     calls.py      the API calls

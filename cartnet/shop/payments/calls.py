@@ -17,6 +17,7 @@ from cartnet.shop.api.field_types import (
 )
 from cartnet.shop.orders.calls import GetOrderArgs
 from cartnet.shop.orders.results import PlacedOrder
+from cartnet.shop.orders.tables import PaymentSessionRow
 from cartnet.shop.payments.commands import (
     DisputeUnmatchedPayment,
     RecordUnmatchedPayment,
@@ -33,7 +34,6 @@ from cartnet.shop.payments.results import (
     UnmatchedPayments,
 )
 from cartnet.shop.payments.stripe.tasks import list_disputed_orders
-from cartnet.shop.payments.tables import PaymentSessionRow
 
 UnmatchedReason = Literal["wrong_amount", "already_paid", "unknown_order"]
 

@@ -12,10 +12,9 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.orders import deadlines, events
-from cartnet.shop.orders.tables import HoldRow, OrderRow
+from cartnet.shop.orders.payment_sessions import SESSION_GRACE_SECONDS
+from cartnet.shop.orders.tables import HoldRow, OrderRow, PaymentSessionRow
 from cartnet.shop.payments.commands import UpdateClearing
-from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
-from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds.rules import STRIPE
 
 CLEARING_DAYS: Final = 21

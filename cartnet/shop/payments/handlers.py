@@ -11,7 +11,7 @@ from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.calls import GetOrderArgs
 from cartnet.shop.orders.fulfilment import UNKNOWN
-from cartnet.shop.orders.tables import HoldRow
+from cartnet.shop.orders.tables import HoldRow, PaymentSessionRow
 from cartnet.shop.orders.views import for_staff
 from cartnet.shop.payments import calls, unmatched
 from cartnet.shop.payments.commands import (
@@ -21,7 +21,6 @@ from cartnet.shop.payments.commands import (
 )
 from cartnet.shop.payments.results import PaymentState, StripeTasks, UnmatchedPayments
 from cartnet.shop.payments.stripe.tasks import list_tasks
-from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds import calls as refund_calls
 from cartnet.shop.refunds.commands import UpdateRefund
 

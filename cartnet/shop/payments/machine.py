@@ -7,7 +7,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.order_rule import NOTHING, order_rule
-from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.orders.tables import OrderRow, PaymentSessionRow
 from cartnet.shop.payments import clearing, sessions, unmatched
 from cartnet.shop.payments.commands import (
     ClosePaymentSession,
@@ -17,7 +17,7 @@ from cartnet.shop.payments.commands import (
     ResolveUnmatchedPayment,
     UpdateClearing,
 )
-from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
+from cartnet.shop.payments.tables import UnmatchedPaymentRow
 
 
 @order_rule(waits_for=NOTHING, keyed=False, writes_documents=False, if_missing=None)

@@ -3,7 +3,7 @@
 import msgspec
 
 from cartnet.shop.orders.results import Order
-from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.orders.tables import PaymentSessionRow
 
 
 class PaymentPage(msgspec.Struct, frozen=True):

@@ -1,40 +1,8 @@
-"""A shard's payment sessions, and the inventory's unmatched payments."""
-
-from typing import Annotated
+"""The inventory's table of unmatched payments."""
 
 import msgspec
 
-from cartnet.base import versions
-from cartnet.replication.objects.layout import Since, stored
-
-
-@stored(
-    "payment_sessions",
-    "log_index",
-    indexes=(
-        "payment_sessions_open ON payment_sessions (log_index) WHERE is_open = 1",
-    ),
-)
-class PaymentSessionRow(msgspec.Struct, frozen=True, gc=False):
-    """The latest Stripe Checkout Session of an order.
-
-    :ivar log_index: The log index that identifies the order in its shard.
-    :ivar attempt: The number of sessions that the order has had, including this one.
-    :ivar expires_at: The time at which Stripe ends the session, in Unix seconds.
-    :ivar is_open: 1 until the session is known to be paid, failed or expired.
-    :ivar is_clearing: 1 while the customer has paid by a method that takes days, and
-        the result is not known. The session is then still open.
-    :ivar action: The ``PaymentAction`` that a clearing payment waits for, as JSON.
-    """
-
-    log_index: int
-    attempt: int
-    session_id: str
-    url: str
-    expires_at: int
-    is_open: int
-    is_clearing: Annotated[int, Since(8)] = 0
-    action: Annotated[str | None, Since(versions.V9)] = None
+from cartnet.replication.objects.layout import stored
 
 
 @stored(

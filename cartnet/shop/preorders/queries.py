@@ -8,6 +8,7 @@ import msgspec
 
 from cartnet.replication.objects.tables import Tables, padded
 from cartnet.shop.orders import contacts, events
+from cartnet.shop.orders.payment_sessions import is_clearing
 from cartnet.shop.orders.results import DELAYED, SWAPPED
 from cartnet.shop.orders.tables import (
     HELD_NUMBER,
@@ -15,7 +16,6 @@ from cartnet.shop.orders.tables import (
     OrderEventRow,
     OrderRow,
 )
-from cartnet.shop.payments.sessions import is_clearing
 from cartnet.shop.preorders.delays import (
     announced_day,
     find_delays,

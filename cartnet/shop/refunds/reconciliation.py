@@ -9,20 +9,19 @@
 See :mod:`cartnet.shop.checkout.stock_corrections`.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout import messages
-from cartnet.shop.checkout.commands import FinishRestock
+from cartnet.shop.checkout.commands import FinishRestock, RequestedLine
 from cartnet.shop.checkout.stock_corrections import (
-    Withdrawal,
+    Deduction,
     WorkingCopy,
     allocation_of,
     code_of,
     describe,
-    describe_lines,
     describe_units,
     note_on_order,
 )
@@ -33,11 +32,12 @@ from cartnet.shop.checkout.tables import (
     ShardProgressRow,
 )
 from cartnet.shop.checkout.units import sum_rows, units_of
-from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.commands import CancelOrder
+from cartnet.shop.orders.return_plans import is_restocked_in_full
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow
-from cartnet.shop.refunds import history, restocks
+from cartnet.shop.refunds import restocks
+from cartnet.shop.refunds.results import RefundedLine
 from cartnet.shop.refunds.rules import cancels_by_refund
 from cartnet.shop.sessions.users import OPERATOR
 
@@ -62,7 +62,7 @@ def repeat_lost_restocks(
             or allocation is None
             or inventory.objects.get(RestockRow, key) is not None
             or (order.return_plan is None and event.number <= last_known)
-            or not is_restocked_in_full(shard, order)
+            or not is_restocked_in_full(shard.objects, order)
             or shard.objects.get(HoldRow, order.log_index) is not None
         ):
             continue
@@ -78,7 +78,7 @@ def repeat_lost_restocks(
 
 def undo_lost_restocks(
     shard: WorkingCopy, shard_id: str, inventory: WorkingCopy
-) -> Iterator[Withdrawal]:
+) -> Iterator[Deduction]:
     """Undo the inventory's restocks that the shard's copy has no record of.
 
     The restock of a whole order is kept if the order can simply be cancelled again. It
@@ -107,7 +107,7 @@ def undo_lost_restocks(
 
 def _undo_restock(
     shard: WorkingCopy, inventory: WorkingCopy, restock: RestockRow | PartialRestockRow
-) -> Withdrawal:
+) -> Deduction:
     """Delete a restock that the order's shard has no record of.
 
     Return the units that must therefore be taken from stock again. The refund that
@@ -129,7 +129,7 @@ def _undo_restock(
     objects.remove(restock)
     order = shard.objects.get(OrderRow, restock.order_index)
     objects.put(replace(allocation, discount_code=code_of(allocation.breakdown)))
-    return Withdrawal(
+    return Deduction(
         units,
         f"{describe(allocation)} has lost {lost}: those items are taken from stock"
         " again; check whether the customer was already refunded",
@@ -177,20 +177,8 @@ def cancel_restocked_orders(
         yield note_on_order(shard, order, note)
 
 
-def is_restocked_in_full(shard: WorkingCopy, order: OrderRow) -> bool:
-    """Return whether an order's cancellation has returned all its units to stock.
-
-    Without a return plan, that is assumed unless the order already had a refund. Its
-    units are then restocked refund by refund instead.
-    """
-    if order.return_plan is not None:
-        return restocks.decode_plan(order.return_plan).is_whole
-    changes = order_events.changes(shard.objects, order, None)
-    for count, change in enumerate(changes, 1):
-        if change.what == "cancelled":
-            refunds, _ = history.after_changes(shard.objects, order, changes[:count])
-            return not refunds
-    return False
+def describe_lines(lines: Iterable[RequestedLine | RefundedLine]) -> str:
+    return describe_units({line.item: line.quantity for line in lines})
 
 
 def _restocked_in_full(inventory: WorkingCopy, shard_id: str) -> set[int]:

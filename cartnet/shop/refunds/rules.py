@@ -18,8 +18,12 @@ from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders.commands import ConfirmRefund
 from cartnet.shop.orders.events import changes, record
-from cartnet.shop.orders.tables import PREORDER_HOLDER, OrderRow, PaymentRow
-from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.orders.tables import (
+    PREORDER_HOLDER,
+    OrderRow,
+    PaymentRow,
+    PaymentSessionRow,
+)
 from cartnet.shop.pricing.order_prices import decode_breakdown
 from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds.amounts import Refundable

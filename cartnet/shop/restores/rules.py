@@ -13,9 +13,8 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.orders import deadlines
-from cartnet.shop.orders.tables import HoldRow, OrderRow
-from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
-from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.orders.payment_sessions import SESSION_GRACE_SECONDS
+from cartnet.shop.orders.tables import HoldRow, OrderRow, PaymentSessionRow
 from cartnet.shop.restores.commands import FollowRestoreReview
 
 REVIEW_DAYS: Final = 7

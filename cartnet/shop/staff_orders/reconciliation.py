@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from cartnet.shop.checkout.exchange_restocks import units_left
 from cartnet.shop.checkout.stock_corrections import (
     OF_ORDER,
-    Withdrawal,
+    Deduction,
     WorkingCopy,
     describe_units,
     move_units,
@@ -31,7 +31,7 @@ _HAS_EXCHANGES: Final = (
 
 def correct_exchanges(
     shard: WorkingCopy, shard_id: str, inventory: WorkingCopy
-) -> Iterator[Withdrawal]:
+) -> Iterator[Deduction]:
     """Restock the exchanges that the inventory lacks, and undo those only it has.
 
     Call this once the swaps are corrected and the lost restocks undone, because both

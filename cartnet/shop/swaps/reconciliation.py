@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from cartnet.shop.checkout.stock_corrections import (
-    Withdrawal,
+    Deduction,
     WorkingCopy,
     allocation_of,
     describe_units,
@@ -34,7 +34,7 @@ from cartnet.shop.swaps.commands import (
 
 def correct_swaps(
     shard: WorkingCopy, shard_id: str, inventory: WorkingCopy
-) -> Iterator[Withdrawal]:
+) -> Iterator[Deduction]:
     """Undo the swaps that only the inventory has, and apply those that it lacks.
 
     The inventory keeps its decisions about pending swaps. All other refusals are
@@ -69,7 +69,7 @@ def _is_kept(shard: WorkingCopy, swap: StockSwapRow) -> bool:
     return row.state == "pending" or (row.state == "done" and bool(swap.lines))
 
 
-def _undo_swap(inventory: WorkingCopy, swap: StockSwapRow) -> Withdrawal:
+def _undo_swap(inventory: WorkingCopy, swap: StockSwapRow) -> Deduction:
     order, moved = (swap.group_id, swap.order_index), sum_rows(swap.lines)
     back = Counter({item: -count for item, count in moved.items()})
     allocation = allocation_of(inventory, order)
@@ -82,7 +82,7 @@ def _undo_swap(inventory: WorkingCopy, swap: StockSwapRow) -> Withdrawal:
 
 def _move_swapped_units(
     inventory: WorkingCopy, order: tuple[str, int], taken: Counter[str], note: str
-) -> Withdrawal:
+) -> Deduction:
     # Once the whole order is restocked, its old and its new items are both in stock.
     is_restocked = inventory.objects.get(RestockRow, order) is not None
     return move_units(inventory, order, Counter() if is_restocked else taken, note)

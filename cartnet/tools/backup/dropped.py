@@ -17,7 +17,6 @@ from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import RequestedLine
-from cartnet.shop.checkout.stock_corrections import describe_lines
 from cartnet.shop.checkout.tables import RestockRow
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.links import kind_of_entry
@@ -27,6 +26,7 @@ from cartnet.shop.orders.swap_history.tables import OrderSwapRow
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from cartnet.shop.refunds import history, restocks
+from cartnet.shop.refunds.reconciliation import describe_lines
 from cartnet.shop.refunds.results import RefundedLine
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.withdrawals.tables import WithdrawalRow

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from cartnet.config.shop import Terms
 from cartnet.shop.checkout import reconciliation as checkouts
-from cartnet.shop.checkout.stock_corrections import Withdrawal, shard_id_of, withdraw
+from cartnet.shop.checkout.stock_corrections import Deduction, deduct, shard_id_of
 from cartnet.shop.checkout.tables import (
     RejectedAllocationRow,
     ShardProgressRow,
@@ -39,30 +39,30 @@ from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 
 def settle_orders(
-    shop: ShopCopy, terms: Terms, withdrawals: Iterable[Withdrawal] = ()
+    shop: ShopCopy, terms: Terms, deductions: Iterable[Deduction] = ()
 ) -> list[str]:
     """Make the shards and the inventory agree on all orders and on the order feed.
 
     Accounts also learn of all their orders on other shards.
 
     :param terms: the shop's terms of sale, for orders that are not yet decided.
-    :param withdrawals: the units to take out of stock because of corrections that the
+    :param deductions: the units to take out of stock because of corrections that the
         caller has already made to the copy.
     :return: notes for the user on the corrections.
     """
     inventory = shop.inventory
     ids = {shard_id_of(shard): shard for shard in shop.shards}
-    withdrawals, restock_notes = list(withdrawals), list[str]()
+    deductions, restock_notes = list(deductions), list[str]()
     for shard_id, shard in ids.items():
         checkouts.undo_later_allocations(shard, shard_id, inventory)
         # Swaps come first, because they decide which units a restock concerns.
-        withdrawals += swaps.correct_swaps(shard, shard_id, inventory)
-        withdrawals += refunds.undo_lost_restocks(shard, shard_id, inventory)
-        withdrawals += staff_orders.correct_exchanges(shard, shard_id, inventory)
+        deductions += swaps.correct_swaps(shard, shard_id, inventory)
+        deductions += refunds.undo_lost_restocks(shard, shard_id, inventory)
+        deductions += staff_orders.correct_exchanges(shard, shard_id, inventory)
         restock_notes += refunds.finish_restocks(shard, shard_id, inventory)
-    notes = [withdraw(inventory, each) for each in withdrawals]
+    notes = [deduct(inventory, each) for each in deductions]
     notes += restock_notes + checkouts.recount_codes(inventory)
-    checkouts.repeat_code_uses(inventory, withdrawals)
+    checkouts.repeat_code_uses(inventory, deductions)
     # Checkouts come last, so that they find the corrected stock and code counts.
     for shard_id, shard in ids.items():
         checkouts.finish_checkouts(shard, shard_id, inventory, terms)

@@ -32,7 +32,7 @@ from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.books import series
 from cartnet.shop.catalogue.tables import ReloadRow
 from cartnet.shop.checkout import reconciliation as checkouts
-from cartnet.shop.checkout.stock_corrections import Withdrawal, shard_id_of
+from cartnet.shop.checkout.stock_corrections import Deduction, shard_id_of
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.machines.tables import IdempotencyKeyRow
@@ -88,12 +88,12 @@ def after_restore(
     """
     inventory = shop.inventory
     _reconcile_directory(shop.shards, shop.directory)
-    notes, withdrawals = _reconcile_orders(shop.shards, inventory)
+    notes, deductions = _reconcile_orders(shop.shards, inventory)
     rebuild_counters(shop)
     review = _skip_order_numbers(
         inventory, reviews.new_review(now, made_at), highest_number
     )
-    notes += settle_orders(shop, terms, withdrawals)
+    notes += settle_orders(shop, terms, deductions)
     review = reviews.begin(inventory.objects, review)
     for shard in shop.shards:
         reviews.begin_in_shard(shard.objects, review, now)
@@ -270,17 +270,17 @@ def _reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
 
 def _reconcile_orders(
     shards: Iterable[GroupCopy], inventory: GroupCopy
-) -> tuple[list[str], list[Withdrawal]]:
+) -> tuple[list[str], list[Deduction]]:
     """Make the stock allocations match the shards' orders exactly.
 
     :return: a note on each order that the shards have lost, and the units taken from
         stock for each placed order whose allocation the inventory had lost.
     """
     notes: list[str] = []
-    withdrawals: list[Withdrawal] = []
+    deductions: list[Deduction] = []
     for shard in shards:
         shard_id = shard_id_of(shard)
         notes += checkouts.undo_lost_orders(shard, shard_id, inventory)
-        withdrawals += checkouts.repeat_lost_allocations(shard, shard_id, inventory)
+        deductions += checkouts.repeat_lost_allocations(shard, shard_id, inventory)
         notes += refunds.repeat_lost_restocks(shard, shard_id, inventory)
-    return notes, withdrawals
+    return notes, deductions

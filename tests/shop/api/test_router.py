@@ -49,7 +49,7 @@ ORDER = {
     "lines": [],
     "total": 0,
     "placed_at": 1,
-    "state": {"stage": "open"},
+    "state": {"stage": "open", "actions": ["pack", "ship"]},
 }
 
 

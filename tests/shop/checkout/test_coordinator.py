@@ -20,7 +20,7 @@ from cartnet.shop.checkout.saga import SagaOutcome
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CancelOrder
 from cartnet.shop.orders.results import Order
-from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.orders.tables import PaymentSessionRow
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
 
 

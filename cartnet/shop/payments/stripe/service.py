@@ -30,7 +30,9 @@ from cartnet.base.stripe_api import (
 )
 from cartnet.shop.api.sender import send
 from cartnet.shop.checkout.failures import CardFailures
+from cartnet.shop.orders.payment_sessions import action_of
 from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.tables import PaymentSessionRow
 from cartnet.shop.payments.calls import (
     CLOSE_PAYMENT_SESSION,
     OPEN_PAYMENT_SESSION,
@@ -43,10 +45,8 @@ from cartnet.shop.payments.records import (
     is_paid_by,
 )
 from cartnet.shop.payments.results import PaymentState
-from cartnet.shop.payments.sessions import action_of
 from cartnet.shop.payments.stripe.disputes import StripeDisputes
 from cartnet.shop.payments.stripe.refunds import StripeRefunds
-from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds.rules import STRIPE
 from cartnet.shop.settings import stripe_amounts as amounts
 

@@ -5,15 +5,14 @@ from typing import Final
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.arguments import NoArguments
-from cartnet.shop.orders.tables import OrderRow, PaymentRow
+from cartnet.shop.orders.payment_sessions import SESSION_GRACE_SECONDS
+from cartnet.shop.orders.tables import OrderRow, PaymentRow, PaymentSessionRow
 from cartnet.shop.payments.results import (
     DisputedOrder,
     DisputedOrders,
     StripeTask,
     StripeTasks,
 )
-from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
-from cartnet.shop.payments.tables import PaymentSessionRow
 from cartnet.shop.refunds import disputes, history
 from cartnet.shop.refunds.failures import is_dispute
 from cartnet.shop.refunds.tables import DisputeRow, RefundRow

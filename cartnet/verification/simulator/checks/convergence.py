@@ -15,7 +15,7 @@ from typing import Any, Final
 
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.documents.rules import keeps_books
-from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
+from cartnet.shop.orders.payment_sessions import SESSION_GRACE_SECONDS
 from cartnet.verification.simulator.cluster import SimulatedCluster
 
 _DEADLINES: Final = (
