@@ -650,7 +650,7 @@ CAUSES: Final = (
     ),
     Cause(
         "quote_exchange",
-        "shop.staff_orders.drafts:draft_exchange",
+        "shop.staff_orders.exchange_drafts:quote",
         "The exchange is not even, and the order is itself an exchange",
         "is_exchange",
     ),

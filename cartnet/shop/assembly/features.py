@@ -162,6 +162,7 @@ from cartnet.shop.shards import machine as shards_machine
 from cartnet.shop.shards.handlers import ShardMapHandlers
 from cartnet.shop.staff_orders import calls as staff_orders_calls
 from cartnet.shop.staff_orders import machine as staff_orders_machine
+from cartnet.shop.staff_orders.draft_routes import DraftRoutes
 from cartnet.shop.staff_orders.handlers import StaffOrderHandlers
 from cartnet.shop.staff_orders.job import PaymentMoveJob
 from cartnet.shop.staff_orders.routes import StaffOrderRoutes
@@ -389,14 +390,14 @@ FEATURES: Final = (
             mail=bool(s.mail_link),
         ),
         in_router=lambda r: StaffOrderRoutes(
-            r.routes,
-            r.shard_ids,
-            r.settings,
-            r.currency,
-            r.environment.clock,
-            mail=r.mail,
+            r.routes, r.shard_ids, r.settings, r.environment.clock, mail=r.mail
         ),
         jobs=[PaymentMoveJob],
+    ),
+    Feature(
+        "orders",
+        staff_orders_calls.DRAFT_CALLS,
+        in_router=lambda r: DraftRoutes(r.routes, r.shard_ids, r.settings, r.currency),
     ),
     Feature(
         "orders",

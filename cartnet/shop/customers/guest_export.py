@@ -154,8 +154,7 @@ class Export(ABC):
         return replace(page, withdrawals=tuple(own), next=found.next)
 
     async def _fetch[A: Arguments, T](self, call: Call[A, T], args: A) -> T:
-        response = await self._routes.call(call, args, self._context)
-        return call.decode_response(msgspec.json.encode(response))
+        return await self._routes.fetch(call, args, self._context)
 
 
 class GuestExport(Export):

@@ -247,3 +247,6 @@ OPEN_DEBTS: Final = Capability(versions.V15)
 
 SUCCESSION: Final = Capability(versions.V15)
 """A product keeps its values, sales and codes when it loses variants or its group."""
+
+RECORDED_PERCENTAGES: Final = Capability(versions.V16)
+"""An order records the percentage that staff took off, so that its copies know it."""

@@ -235,6 +235,8 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
         that were sold, and not owed. Only these are restocked.
     :ivar account: The account that is to own it, only while the order is pending.
     :ivar invoice_days: The order's ``invoice_days``, only while it is pending.
+    :ivar discount_percent: The percentage that staff took off all lines. Orders from
+        before release 0.15.0 lack it.
     """
 
     by: str
@@ -254,6 +256,7 @@ class StaffEntry(msgspec.Struct, frozen=True, omit_defaults=True):
         None
     )
     invoice_days: Annotated[int | None, Since(versions.V15)] = None
+    discount_percent: Annotated[str | None, Since(versions.V16)] = None
 
     @property
     def sold_units(self) -> tuple[RequestedLine, ...]:

@@ -117,6 +117,13 @@ class Routes:
             RequestContext(request, context.caller, call, args, context.deadline)
         )
 
+    async def fetch[A: Arguments, R](
+        self, call: Call[A, R], args: A, context: RequestContext
+    ) -> R:
+        """Act like :meth:`call`, but decode the response."""
+        response = await self.call(call, args, context)
+        return call.decode_response(msgspec.json.encode(response))
+
     async def require_right(self, context: RequestContext) -> CallerRights:
         """Check that the caller has the staff right that the call requires."""
         right = context.call.right

@@ -13,7 +13,12 @@ Read in this order::
     additions.py   decides whether an order can get an addition, and links the two
     adoption.py    lets a successor take its original's place among such orders
     shipping.py    checks that an exchange or an addition suits its shipping method
-    drafts.py      drafts a copy or an exchange from its original
+    draft_routes.py     reads everything that a draft depends on
+    drafts.py           drafts a copy or an addition from its original
+    exchange_drafts.py  drafts an exchange
+    draft_terms.py      a draft's delivery, under the shop's present terms
+    draft_discounts.py  carries an order's discount over to its copy
+    draft_customers.py  takes a returning customer's details from her orders
     results.py     those drafts as the API returns them
     job.py         finishes the moves of payments, and the steps, that were interrupted
     reconciliation.py  corrects the restocks of exchanges after a restore

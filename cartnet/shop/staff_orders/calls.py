@@ -1,6 +1,6 @@
 """API calls and their arguments for orders that staff enter."""
 
-from typing import Annotated, Final, Literal
+from typing import Annotated, Final, Literal, Protocol
 
 from msgspec import Meta
 
@@ -13,6 +13,7 @@ from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
+    Email,
     Flag,
     ItemId,
     OrderId,
@@ -31,11 +32,18 @@ from cartnet.shop.pricing.calls import QuoteArgs
 from cartnet.shop.pricing.results import Quote, StaffDiscount
 from cartnet.shop.refunds.calls import RequestedLineArgs
 from cartnet.shop.settings.field_types import VatId
-from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy
+from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy, OrderDraft
 
 _InvoiceDays = Annotated[int, Meta(ge=1, le=365, description="1 to 365 days")]
 _Units = tuple[RequestedLineArgs, ...]
 _UNITS: Final = "objects with item and quantity"
+
+
+class Line(Protocol):
+    """Any line of an order or a draft."""
+
+    @property
+    def item(self) -> str: ...
 
 
 def to_requested(units: _Units) -> tuple[RequestedLine, ...]:
@@ -178,6 +186,62 @@ class OrderCopyArgs(Arguments, frozen=True):
     order: OrderId
 
 
+class DraftLineArgs(Arguments, frozen=True):
+    """A line that staff have chosen for a draft.
+
+    :ivar price: The unit price, if staff have typed one. It limits the discount.
+    """
+
+    item: ItemId
+    quantity: Quantity
+    price: Price | None = None
+
+
+class DraftArgs(Arguments, frozen=True):
+    """The start of a draft, and the parts of it that staff have chosen.
+
+    :ivar copy: The order to repeat. The draft replaces it if it is cancelled.
+    :ivar add_to: The order to add to. If that is an addition, its first order is used.
+    :ivar email: Takes the buyer's details from the orders with this address.
+    :ivar user: Takes the buyer's details from this account's orders.
+    :ivar plain: Makes the copy of a cancelled order replace nothing.
+    :ivar todays_prices: Makes a plain copy that has none of the original's prices and
+        discounts.
+    :ivar lines: Without them, a copy has the original's, and any other draft has none.
+    :ivar address: It may be incomplete. For a handover or a pickup, a complete one also
+        becomes the ``billing_address``, unless the draft has one.
+    """
+
+    copy: OrderId | None = None
+    add_to: OrderId | None = None
+    email: Email | None = None
+    user: Logged[SingleLine] | None = None
+    plain: Flag = False
+    todays_prices: Flag = False
+    lines: (
+        Annotated[tuple[DraftLineArgs, ...], list_of(CART_LINES_MAX, _UNITS, 0)] | None
+    ) = None
+    handed_over: Flag | None = None
+    shipping_method: MethodId | None = None
+    address: AddressField | None = None
+
+    def __post_init__(self) -> None:
+        if sum(map(bool, (self.copy, self.add_to, self.email, self.user))) > 1:
+            raise ValueError("a draft takes only one of copy, add_to, email and user")
+        if self.is_plain and self.copy is None:
+            raise ValueError("plain and todays_prices apply only to copy")
+        if self.add_to and self.handed_over:
+            raise ValueError("an addition cannot be handed over: omit handed_over")
+
+    @property
+    def is_plain(self) -> bool:
+        return self.plain or self.todays_prices
+
+    @property
+    def names_customer(self) -> bool:
+        return self.email is not None or self.user is not None
+
+
 class ExchangeLineArgs(RequestedLineArgs, frozen=True):
     """The new units of one item in an exchange.
 
@@ -227,6 +291,25 @@ QUOTE_ORDER: Final = Call(
     group="router",
 )
 
+DRAFT_ORDER: Final = Call(
+    "draft_order",
+    DraftArgs,
+    "staff",
+    "Get the `arguments` with which `create_order` repeats an order, adds to it, or"
+    " serves a returning customer. It changes nothing, so draft again whenever the"
+    " lines or the delivery change. `email` and `user` also need the right `customers`,"
+    " and are recorded in the audit log",
+    OrderDraft,
+    right="orders",
+    http="POST /orders/draft",
+    errors=("not_found",),
+    group="router",
+    since=versions.V16,
+    audit="staff",
+    is_audited=lambda args: args.names_customer,
+    is_export=True,
+)
+
 GET_ORDER_COPY: Final = Call(
     "get_order_copy",
     OrderCopyArgs,
@@ -236,7 +319,7 @@ GET_ORDER_COPY: Final = Call(
     " If you have the right `payments`, the copy"
     " normally has the original's total and taxes. They can differ if an item is"
     " `missing`, the currency or tax settings have changed, a pickup is no longer"
-    " possible, or the original is a cancelled exchange",
+    " possible, or the original is an addition or a cancelled exchange",
     OrderCopy,
     right="orders",
     http="GET /orders/{id=order}/copy",
@@ -262,10 +345,5 @@ FINISH_PAYMENT_MOVES: Final = Call(
     "finish_payment_moves", NoArguments, "replica", group="shard"
 )
 
-CALLS: Final = (
-    CREATE_ORDER,
-    QUOTE_ORDER,
-    GET_ORDER_COPY,
-    QUOTE_EXCHANGE,
-    FINISH_PAYMENT_MOVES,
-)
+CALLS: Final = (CREATE_ORDER, QUOTE_ORDER, FINISH_PAYMENT_MOVES)
+DRAFT_CALLS: Final = (DRAFT_ORDER, GET_ORDER_COPY, QUOTE_EXCHANGE)

@@ -119,6 +119,7 @@ def _begin(
         command = _with_restock(original, _with_code_of(original, command))
         if command.entry.replaces:
             command = replace(command, source=original.source)
+    command = _with_percentage(tables, command)
     lines = [
         CartLineRow(ln.item, at, ln.quantity, command.texts.get(ln.item))
         for at, ln in enumerate(command.lines)
@@ -231,6 +232,16 @@ def _with_code_of(original: OrderRow, command: BeginStaffOrder) -> BeginStaffOrd
         staff_discount=choice.staff_discount or StaffDiscount(),
     )
     return replace(command, choice=choice)
+
+
+def _with_percentage(tables: Tables, command: BeginStaffOrder) -> BeginStaffOrder:
+    """Record in the entry any percentage that staff take off all lines."""
+    discount = command.choice.staff_discount if command.choice else None
+    is_recorded = old_rules.RECORDED_PERCENTAGES.is_available(group.version(tables))
+    if discount is None or not is_recorded:
+        return command
+    entry = replace(command.entry, discount_percent=discount.percent)
+    return replace(command, entry=entry)
 
 
 def _with_sold_share(

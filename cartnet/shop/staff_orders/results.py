@@ -1,9 +1,10 @@
-"""API responses that prepare a copy or an exchange."""
+"""API responses that prepare an order."""
 
 from typing import Annotated, Any
 
 import msgspec
 
+from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.orders.results import ListedCopy
 
@@ -50,6 +51,33 @@ class OrderCopy(msgspec.Struct, frozen=True, omit_defaults=True):
     cannot_replace: Obstacle | None
     refunded: tuple[RequestedLine, ...] = ()
     unrefunded_lines: tuple[OrderArguments, ...] | None = None
+
+
+class AddressSet(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The addresses and the VAT ID of one of a customer's earlier orders."""
+
+    address: PostalAddress | None = None
+    billing_address: PostalAddress | None = None
+    vat_id: str | None = None
+
+
+class OrderDraft(OrderCopy, frozen=True, omit_defaults=True):
+    """The draft of an order. Only a copy has the fields about an original.
+
+    :ivar discount_from: The code from which the original has the discount that the
+        draft carries over. A percentage follows the lines, and a fixed amount stays the
+        same. Neither applies to other items.
+    :ivar ships_with: The number of the order with which this one will be shipped.
+    :ivar account: An account that owns some of the customer's orders. The ``arguments``
+        name it only if it owns all of them, and has the customer's email address.
+    :ivar addresses: Up to six sets of the customer's addresses, latest first. If any of
+        her orders is paid or shipped, only those count.
+    """
+
+    discount_from: str | None = None
+    ships_with: int | None = None
+    account: str | None = None
+    addresses: tuple[AddressSet, ...] = ()
 
 
 class ExchangeQuote(msgspec.Struct, frozen=True, omit_defaults=True):

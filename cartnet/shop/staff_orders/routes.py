@@ -16,21 +16,14 @@ from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.carts.texts import TOO_MUCH_TEXT, exceeds_limit
-from cartnet.shop.catalogue.calls import GET_ITEMS
-from cartnet.shop.orders.calls import GET_ORDER
-from cartnet.shop.orders.fulfilment import PENDING
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.pricing.handlers import bind_price_lines
 from cartnet.shop.routing.routes import Routes
 from cartnet.shop.settings.cache import SettingsCache
-from cartnet.shop.settings.calls import GET_SETTINGS
-from cartnet.shop.settings.shop_currency import ShopCurrency
 from cartnet.shop.shards.probe import PROBE_SECONDS_MAX
 from cartnet.shop.staff_orders import calls
-from cartnet.shop.staff_orders.calls import StaffOrderArgs, to_requested
-from cartnet.shop.staff_orders.drafts import Drafter
+from cartnet.shop.staff_orders.calls import StaffOrderArgs
 from cartnet.shop.staff_orders.handlers import guest_name, staff_choice_from
-from cartnet.shop.staff_orders.results import ExchangeQuote, OrderCopy
 
 _NO_TRANSFER: Final = (
     "An invoice is paid by bank transfer, which this shop does not offer. Add that"
@@ -39,14 +32,13 @@ _NO_TRANSFER: Final = (
 
 
 class StaffOrderRoutes:
-    """Sends a new order to its guest's shard, prices it, and drafts copies."""
+    """Sends a new order to its guest's shard, or prices it."""
 
     def __init__(
         self,
         routes: Routes,
         ids: ShardIds,
         settings: SettingsCache,
-        currency: ShopCurrency,
         clock: IReactorTime,
         *,
         mail: bool,
@@ -55,14 +47,11 @@ class StaffOrderRoutes:
         self._ids = ids
         forwarder = routes.forwarder
         self._locator = ShardLocator(forwarder.balancers, forwarder.shards)
-        self._currency = currency
         self._clock = clock
         self._settings = settings
         self._mail = mail
         routes.add(calls.CREATE_ORDER, self._create)
         routes.add(calls.QUOTE_ORDER, self._quote)
-        routes.add(calls.GET_ORDER_COPY, self._get_copy)
-        routes.add(calls.QUOTE_EXCHANGE, self._quote_exchange)
 
     async def _create(self, context: RequestContext[StaffOrderArgs]) -> Raw:
         forwarder, deadline = self._routes.forwarder, context.deadline
@@ -146,46 +135,6 @@ class StaffOrderRoutes:
             inventory.call, call, resend=True, deadline=context.deadline
         )
 
-    async def _get_copy(
-        self, context: RequestContext[calls.OrderCopyArgs]
-    ) -> OrderCopy:
-        return (await self._load_drafter(context, context.args.order)).draft_copy()
-
-    async def _quote_exchange(
-        self, context: RequestContext[calls.ExchangeArgs]
-    ) -> ExchangeQuote:
-        args = context.args
-        new_ids = [line.item for line in args.lines]
-        drafter = await self._load_drafter(context, args.order, new_ids)
-        _refuse_repeats(args)
-        return drafter.draft_exchange(to_requested(args.returned), args.lines)
-
-    async def _load_drafter(
-        self, context: RequestContext, order: str, new_ids: Sequence[str] = ()
-    ) -> Drafter:
-        staff, deadline = await self._routes.require_right(context), context.deadline
-        shard = await self._ids.of_order(order, deadline)
-        original = await send(
-            shard.call, GET_ORDER(order=order), resend=True, deadline=deadline
-        )
-        if original.stage == "pending":
-            PENDING.raise_()
-        ids = sorted({line.item for line in original.lines}.union(new_ids))
-        lookup = GET_ITEMS(ids=tuple(ids), all=True)
-        inventory = self._routes.forwarder.inventory
-        found = await send(inventory.call, lookup, resend=True, deadline=deadline)
-        # The cached settings may be older than the original.
-        read = GET_SETTINGS()
-        saved = await send(inventory.call, read, resend=True, deadline=deadline)
-        settings = saved if saved.version else self._settings.from_file
-        return Drafter(
-            original,
-            {item.id: item for item in found.items},
-            settings,
-            await self._currency.of_settings(settings, deadline),
-            may_charge="payments" in staff.rights,
-        )
-
     async def _check(self, context: RequestContext[StaffOrderArgs]) -> str:
         """Check the rights and the combination of arguments. Return the caller."""
         args, staff = context.args, await self._routes.require_right(context)
@@ -206,7 +155,8 @@ class StaffOrderRoutes:
                 "forbidden",
                 "Entering an order for an account needs the right `customers`.",
             )
-        _refuse_repeats(args)
+        refuse_repeats("lines", args.lines)
+        refuse_repeats("returned", args.returned)
         _refuse_contradictions(args)
         _refuse_bad_link(args)
         if exceeds_limit(args.stored_texts.values()):
@@ -214,10 +164,9 @@ class StaffOrderRoutes:
         return staff.user
 
 
-def _refuse_repeats(args: StaffOrderArgs | calls.ExchangeArgs) -> None:
-    for name, lines in ("lines", args.lines), ("returned", args.returned):
-        if len({line.item for line in lines}) != len(lines):
-            _refuse(name, "must not repeat an item: add up its quantities")
+def refuse_repeats(name: str, lines: Sequence[calls.Line]) -> None:
+    if len({line.item for line in lines}) != len(lines):
+        _refuse(name, "must not repeat an item: add up its quantities")
 
 
 def _refuse_contradictions(args: StaffOrderArgs) -> None:

@@ -17,8 +17,19 @@ from tests.browser.operator_page import open_page, open_view, stored
 from tests.browser.order_pages import (
     click_action,
     fetch_order,
-    open_order,
     order_action,
+)
+from tests.browser.orders.new_order_page import (
+    create,
+    create_button,
+    created_order,
+    enter_order,
+    field,
+    fill_address,
+    line,
+    open_copy,
+    open_form,
+    scan,
 )
 from tests.browser.shops import BERLIN, BROOKLYN, GERMANY, set_up
 from tests.browser.storefront.steps import mail_with
@@ -76,19 +87,6 @@ def add_item(shop, item, **details):
     return item
 
 
-def enter_order(shop, lines, **arguments):
-    """Create an order for a new address, to be paid by bank transfer."""
-    contact = {"email": f"{shop.unique_name('buyer')}@example.org", "phone": "030 123"}
-    lines = [{"quantity": 1, **line} for line in lines]
-    usual = {"contact": contact, "address": BERLIN, "payment_method": "bank_transfer"}
-    return shop.operator.call("create_order", {"lines": lines, **usual, **arguments})
-
-
-def scan(page, *codes):
-    """Type codes as a scanner does, without waiting for the page."""
-    page.keyboard.type("".join(f"{code}\n" for code in codes))
-
-
 def send_keys(page, text, end, gaps):
     """Type with these gaps in the events' timestamps, however busy the machine is.
 
@@ -106,56 +104,8 @@ def send_keys(page, text, end, gaps):
     session.detach()
 
 
-def open_form(browsers, shop, *codes, width=1280):
-    page = open_page(browsers, shop, "new-order", width)
-    expect(page.get_by_label("Add a product").first).to_be_focused()
-    scan(page, *codes)
-    return page
-
-
-def open_copy(browsers, shop, order):
-    page = open_order(browsers, shop, order)
-    click_action(page, "Copy to new order")
-    expect(page.get_by_text("A copy of order")).to_be_visible()
-    return page
-
-
-def field(parent, label):
-    return parent.get_by_label(label, exact=True).locator("visible=true")
-
-
-def line(page, name):
-    return page.get_by_role("group", name=name, exact=True)
-
-
-def create_button(page, total):
-    return page.get_by_role("button", name=f"Create order · €{total}")
-
-
-def created_order(page, shop):
-    """Wait for an order's page or for the notice of a sale, and return that order."""
-    name = re.compile(r"Order \d")
-    link = page.locator(".notice.ok").get_by_role("link", name=name)
-    expect(page.get_by_role("heading", level=1, name=name).or_(link)).to_be_visible()
-    url = link.get_attribute("href") if link.count() else page.url
-    return fetch_order(shop, {"id": url.rpartition("/")[2]})
-
-
-def create(page, shop, total):
-    create_button(page, total).click()
-    return created_order(page, shop)
-
-
 def lines_of(order):
     return [(each["item"], each["quantity"], each["price"]) for each in order["lines"]]
-
-
-def fill_address(page, address):
-    field(page, "Name").fill(address["name"])
-    field(page, "Country").select_option(address["country"])
-    labels = {"line1": "Street address", "postcode": "Postcode", "city": "City"}
-    for name, label in labels.items():
-        field(page, label).fill(address[name])
 
 
 def test_a_market_sale_takes_at_most_five_clicks(browsers, shop):

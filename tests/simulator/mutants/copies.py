@@ -10,7 +10,8 @@ from cartnet.shop.pricing import quote
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds import moves
 from cartnet.shop.staff_orders import follow_ups, machine
-from cartnet.shop.staff_orders.drafts import Drafter
+from cartnet.shop.staff_orders.draft_terms import Terms
+from cartnet.shop.staff_orders.drafts import CopyDrafter
 from cartnet.shop.staff_orders.job import PaymentMoveJob
 from tests.simulator.mutants.mutant import Replace, mutant
 
@@ -79,7 +80,7 @@ def _(replace: Replace) -> None:
 
 @mutant("M448", "a copy loses an agreed shipping price")
 def _(replace: Replace) -> None:
-    replace(Drafter, "_set_shipping_price", lambda *_: None)
+    replace(Terms, "set_shipping_price", lambda *_: None)
 
 
 @mutant("M449", "a discount by staff goes to the wrong lines")
@@ -103,4 +104,4 @@ def _(replace: Replace) -> None:
             line.pop("discount", None)
         return draft
 
-    original = replace(Drafter, "draft_copy", draft_copy)
+    original = replace(CopyDrafter, "draft", draft_copy)

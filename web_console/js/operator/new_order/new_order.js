@@ -65,8 +65,8 @@ export class NewOrder {
       if (request) form.lock(request);
       else if (query.has("copy")) await form.copy.load(query);
       else if (query.has("add")) await form.addition.load(query);
-      else if (query.has("buyer")) await form.buyer.showBuyer(query.get("buyer") ?? "");
-      else if (query.has("user")) await form.buyer.showAccount(query.get("user") ?? "");
+      else if (query.has("buyer")) await form.buyer.pick({ email: query.get("buyer") ?? "" });
+      else if (query.has("user")) await form.buyer.pick({ user: query.get("user") ?? "" });
       this.#show(form, sale);
     }, showReadErrorIn(this.element));
   }

@@ -1,7 +1,6 @@
 // @ts-check
 // Fills the form of a new order that is an addition: it is packed and shipped with an earlier one.
 
-import { api } from "../../lib/api.js";
 import { h, icon, setChildren } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
 import { unitsToShip } from "../../lib/order_state.js";
@@ -16,6 +15,7 @@ import { warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField } from "../widgets/form_dialog.js";
 import { FieldWarning } from "./field_warning.js";
 import { parseLines } from "./new_order_copy.js";
+import { fetchDraft } from "./new_order_draft.js";
 
 /** Fetch the units that an order and its earlier additions will ship, with today's items. */
 async function loadParcel(/** @type {Api.Order} */ original, /** @type {boolean} */ seesHidden) {
@@ -55,15 +55,15 @@ export class OrderAddition {
 
   /** Fill the form with the original's customer and delivery, and the query's `lines`. */
   async load(/** @type {URLSearchParams} */ query) {
-    const { lines, buyer, terms } = this.form;
-    const id = query.get("add") ?? "";
+    const { lines, buyer, terms, draft } = this.form;
+    draft.source = { add_to: query.get("add") ?? "" };
     const wanted = parseLines(query.get("lines") ?? "[]");
     const ids = wanted.map(({ item }) => item);
-    const [copy, original, items] = await Promise.all([
-      api("GET", `/orders/${encodeURIComponent(id)}/copy`),
-      getOrder(id),
+    const [{ arguments: drafted }, items] = await Promise.all([
+      fetchDraft(draft.source),
       getItems(ids, lines.context.seesHidden),
     ]);
+    const original = await getOrder(drafted.ships_with);
     this.#earlierLines = await loadParcel(original, lines.context.seesHidden);
     this.original = original;
     for (const { item, quantity, texts } of wanted) {
@@ -71,16 +71,9 @@ export class OrderAddition {
       const row = found && lines.add(found, quantity);
       if (texts?.length) row?.texts.showValue(texts);
     }
-    const copied = /** @type {import("./new_order_copy.js").CopyArguments} */ (copy.arguments);
-    buyer.show(copied);
+    buyer.show({ ...drafted, billing_address: original.billing_address });
     if (original.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
-    terms.show({
-      lines: [],
-      shipping_method: copied.shipping_method,
-      shipping_price: terms.mayCharge ? 0 : undefined,
-      payment_method: original.payment_method?.id,
-      invoice_days: original.invoice_days,
-    });
+    terms.show({ payment_method: original.payment_method?.id, ...drafted });
     const shipping = terms.mayCharge
       ? "Its shipping is free unless you enter a price."
       : "It is charged for shipping. To waive that, ask someone with the Payments permission.";
@@ -155,7 +148,7 @@ export class OrderAddition {
 
   #detach() {
     const { form } = this;
-    this.original = null;
+    this.original = form.draft.source = null;
     const text = "This order now gets a parcel of its own. Check the shipping price.";
     setChildren(this.element, h("p", { class: "notice accent", tabindex: -1 }, text));
     form.terms.price.showValue(undefined);

@@ -5,19 +5,15 @@ import { CONTACT_CHARACTERS_MAX, NOTE_CHARACTERS_MAX } from "../../../generated/
 import { h } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { EMAIL_INPUT } from "../../lib/input.js";
-import { isPlaced } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { findBuyers } from "../accounts/buyer_api.js";
-import { findUsersOf } from "../accounts/owners.js";
-import { getAccount } from "../orders/aliases.js";
-import { findOrders } from "../orders/order_api.js";
 import { addressFields } from "../orders/order_corrections.js";
-import { isGuest } from "../orders/order_labels.js";
 import { combobox } from "../widgets/combobox.js";
 import { fieldRow, reportEdit, SelectField } from "../widgets/fields.js";
 import { CheckboxField, TextField } from "../widgets/form_dialog.js";
 import { placeFields } from "../widgets/place_fields.js";
 import { canEmailCustomers } from "../widgets/shop.js";
+import { fetchDraft } from "./new_order_draft.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 /** @typedef {Partial<Omit<Api.BuyerSummary, "email"> & Api.FoundAccount>} Customer */
@@ -52,6 +48,13 @@ export function buyerFields(/** @type {Context} */ context) {
     h("div", { class: "stack" }, fieldRow(note, vatId), hasBilling.element, billing.element),
   );
   let fills = 0; // A slow response must not overwrite a later customer.
+  /** @type {BuyerData["billing_address"]} */
+  let shownBilling;
+  let isBillingChosen = false; // Otherwise the draft may suggest one.
+  for (const element of [hasBilling.element, billing.element])
+    element.addEventListener("input", () => {
+      isBillingChosen = true;
+    });
   let canEmail = false;
   canEmailCustomers(context).then((result) => {
     canEmail = result;
@@ -68,52 +71,43 @@ export function buyerFields(/** @type {Context} */ context) {
     email.showValue(order.contact?.email);
     phone.showValue(order.contact?.phone);
     note.showValue(order.contact?.note);
-    vatId.showValue(order.vat_id);
     search.showValue("");
     owner.show(undefined);
     email.input.oninput = null;
     earlier.element.hidden = true;
-    more.open = Boolean(note.value || vatId.value);
+    more.open = Boolean(note.value);
     showAddresses(order);
   }
 
   function showAddresses(/** @type {BuyerData} */ order) {
     name.showValue(order.contact?.name ?? order.address?.name);
     address.show(order.address ?? undefined);
-    billing.show(order.billing_address ?? undefined);
-    hasBilling.showValue(order.billing_address);
-    more.open ||= hasBilling.value;
+    vatId.showValue(order.vat_id);
+    showBilling(order.billing_address);
+    isBillingChosen = Boolean(order.billing_address);
+  }
+
+  function showBilling(/** @type {BuyerData["billing_address"]} */ billed) {
+    shownBilling = billed;
+    billing.show(billed ?? undefined);
+    hasBilling.showValue(billed);
+    more.open ||= Boolean(billed || vatId.value);
   }
 
   async function pick(/** @type {Customer} */ found) {
     const fill = ++fills;
-    const details = await loadDetails(found);
+    const { arguments: drafted, account, addresses = [] } = await draftFor(found);
     if (fill !== fills) return;
-    const { address: own, other_addresses: others = [], vat_id, ...contact } = details;
-    show({ contact: { ...contact, note: note.value }, address: own, vat_id });
-    owner.show(found.user);
+    show({ ...drafted, contact: { ...drafted.contact, note: note.value } });
+    owner.show(account ?? undefined);
+    if (!drafted.user) owner.untick();
     // Staff who have picked the wrong customer may just type over the details.
-    if (contact.email) email.input.oninput = owner.untick;
-    const all = [own, ...others];
-    earlier.setChoices(all.map((each, index) => [index, addressLine(each ?? {})]));
+    if (drafted.contact?.email) email.input.oninput = owner.untick;
+    earlier.setChoices(addresses.map((each, index) => [index, describeAddresses(each)]));
     earlier.showValue(0);
-    earlier.element.hidden = others.length === 0;
-    earlier.input.oninput = () => {
-      const chosen = all[earlier.value];
-      // A parcel for somebody else is still invoiced to the buyer.
-      showAddresses({ address: chosen, billing_address: chosen?.name === own?.name ? null : own });
-    };
+    earlier.element.hidden = addresses.length < 2;
+    earlier.input.oninput = () => showAddresses(addresses[earlier.value]);
     reportEdit(name.element);
-  }
-
-  /** Fill in an address's buyer, and offer an account that has some of the buyer's orders. */
-  async function showBuyer(/** @type {string} */ email) {
-    const [{ owners, holders }] = await Promise.all([findUsersOf(email), pick({ email })]);
-    const users = owners.filter((user) => !isGuest(user));
-    const holder = users.find((user) => holders.includes(user));
-    owner.show(holder ?? users[0]);
-    // Anybody can order with any address, so the account may be a stranger's if it shares this one.
-    if (!holder || owners.length > 1) owner.untick();
   }
 
   return {
@@ -127,8 +121,17 @@ export function buyerFields(/** @type {Context} */ context) {
       drawNotify();
     },
     show,
-    showBuyer,
-    showAccount: async (/** @type {string} */ user) => pick(await getAccount(user)),
+    pick,
+    /** Return the delivery address, if it has a street and staff have not decided on billing. */
+    unbilledAddress() {
+      /** @type {Record<string, unknown>} */
+      const given = { name: name.value };
+      for (const field of address.fields) given[field.name.split(".")[1]] ??= field.value;
+      return given.line1 && !isBillingChosen ? given : null;
+    },
+    suggestBilling(/** @type {BuyerData["billing_address"]} */ billed) {
+      if (!isBillingChosen && billed !== shownBilling) showBilling(billed);
+    },
   };
 }
 
@@ -178,22 +181,27 @@ function customerSearch(/** @type {(found: Customer) => void} */ pick) {
   });
 }
 
-/** @returns {Promise<Customer>} all that is known about a result of the search */
-async function loadDetails(/** @type {Customer} */ found) {
-  const { email, user } = found;
-  if (user) return loadAccount(found);
-  const [buyer] = email ? (await findBuyers({ text: email, limit: 1 })).buyers : [];
-  return buyer && buyer.email === email?.toLowerCase() ? buyer : found;
+/**
+ * Resolve to the draft for a result of the search. Without an email address or an account, that
+ * result has all that is known.
+ * @returns {Promise<Pick<Api.OrderDraft, "account" | "addresses"> &
+ *   { arguments: BuyerData & { user?: string } }>}
+ */
+async function draftFor(/** @type {Customer} */ found) {
+  const { user, email, name, phone, address: own, other_addresses: others = [], vat_id } = found;
+  if (user || email) return fetchDraft(user ? { user } : { email });
+  // A parcel for somebody else is still invoiced to the buyer.
+  const addresses = [own, ...others].map((address) => ({
+    address,
+    billing_address: address?.name === own?.name ? null : own,
+    vat_id,
+  }));
+  return { arguments: { contact: { name, phone }, ...addresses[0] }, addresses };
 }
 
-/** Take an account's details from its own orders only, since it can give any email address. */
-async function loadAccount(/** @type {Customer} */ { user, email }) {
-  /** @type {Api.Order[]} */
-  const orders = (await findOrders({ user })).orders;
-  const order = orders.find(isPlaced) ?? orders[0] ?? {};
-  const { contact, vat_id, billing_address: address = order.address } = order;
-  const name = address?.name ?? contact?.name;
-  return { name, email: email ?? contact?.email, phone: contact?.phone, address, vat_id };
+function describeAddresses(/** @type {Api.AddressSet} */ { address, billing_address: billed }) {
+  const line = addressLine(address ?? {});
+  return billed ? `${line} (billed to ${addressLine(billed)})` : line;
 }
 
 function addressLine(

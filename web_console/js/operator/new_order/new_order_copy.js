@@ -1,7 +1,7 @@
 // @ts-check
 // Fills the form of a new order with the server's copy of an earlier one.
 
-import { ApiError, api } from "../../lib/api.js";
+import { ApiError } from "../../lib/api.js";
 import { h, setChildren } from "../../lib/dom.js";
 import { formatMoney } from "../../lib/format.js";
 import { getItems } from "../items/item_api.js";
@@ -10,14 +10,7 @@ import { listUnits } from "../orders/order_copies.js";
 import { orderName } from "../orders/order_labels.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { formatList } from "../widgets/words.js";
-
-/**
- * The arguments of `create_order` in a copy, which the API's schema leaves open.
- * @typedef {import("./new_order_buyer.js").BuyerData & {
- *   lines: Api.OrderLineArgs[], handed_over?: boolean, shipping_method?: string,
- *   shipping_price?: number, discount_code?: string, paid?: Api.PaidArgs, copied_from?: string,
- *   replaces?: boolean, payment_method?: string, invoice_days?: number | null }} CopyArguments
- */
+import { fetchDraft } from "./new_order_draft.js";
 
 /** A form's link to the order that it copies, and the notices about that order. */
 export class OrderCopy {
@@ -25,8 +18,6 @@ export class OrderCopy {
   element = h("div", { class: "stack new-copy" }, this.status);
   /** @type {{ copied_from?: string, replaces?: boolean }} Further arguments of `create_order`. */
   link = {};
-  /** @type {{ price: number, parcel: string } | null} The copied price, until staff type one. */
-  #shipping = null;
 
   constructor(/** @type {import("./new_order_form.js").OrderForm} */ form) {
     this.form = form;
@@ -34,43 +25,36 @@ export class OrderCopy {
 
   /** Fill the form. With `lines` in the query, take only the customer and the delivery. */
   async load(/** @type {URLSearchParams} */ query) {
-    const { lines, buyer, terms } = this.form;
+    const { lines, buyer, terms, draft } = this.form;
     const id = query.get("copy") ?? "";
     const other = query.has("lines") && parseLines(query.get("lines") ?? "");
+    draft.source = { copy: id, todays_prices: Boolean(other) };
     const [copy, order] = await Promise.all([
-      api("GET", `/orders/${encodeURIComponent(id)}/copy`),
+      fetchDraft({ ...draft.source, lines: other ? [] : undefined }),
       getOrder(id),
     ]);
-    const copied = /** @type {CopyArguments} */ (copy.arguments);
-    const { handed_over, shipping_method, copied_from } = copied;
-    const given = /** @type {CopyArguments} */ (
-      other ? { lines: other, handed_over, shipping_method } : copied
-    );
+    const given = other ? { ...copy.arguments, lines: other } : copy.arguments;
     const ids = given.lines.map((line) => line.item);
     const items = await getItems(ids, lines.context.seesHidden);
     // An exchange has other products, so it can only repeat a copy that has one of them.
     const plain = copy.copies.filter((each) => !each.returned && !each.ships_with);
     const earlier = other ? await filterByItems(plain, ids) : plain;
     const missing = other ? [] : [...copy.missing];
-    for (const { item, quantity, price, discount, texts } of given.lines) {
+    for (const { item, quantity, texts } of given.lines) {
       const isSame = (/** @type {Api.ShownLine} */ line) => line.item === item;
       const found = items.get(item);
-      if (found) lines.add(found, quantity).showAmounts(price ?? null, discount ?? 0);
+      if (found) lines.add(found, quantity);
       else missing.push(order.lines.find(isSame) ?? { item, name: item });
       if (texts?.length) lines.rows.get(item)?.texts.showValue(texts);
     }
-    buyer.show(copied);
+    buyer.show({ ...given, billing_address: order.billing_address });
     if (order.payment_method?.id === "bank_transfer") terms.paidBy.showValue("transfer");
     const { payment_method: method, invoice_days } = order;
     terms.show({ payment_method: method?.id, invoice_days, ...given });
     const refusal = !given.paid && terms.invoiceRefusal(order);
     if (refusal) this.element.append(refusal);
-    if (given.shipping_price !== undefined)
-      this.#shipping = { price: given.shipping_price, parcel: this.#describeParcel() };
-    terms.price.input.addEventListener("input", () => {
-      this.#shipping = null;
-    });
-    this.link = { copied_from, replaces: given.replaces || undefined };
+    draft.showAmounts(copy);
+    this.link = { copied_from: given.copied_from, replaces: given.replaces || undefined };
     this.name = `order ${orderName(order)}`;
     this.total = other ? undefined : formatMoney(copy.original_total, order);
     if (terms.mayCharge) lines.list.after(button("Set all prices to 0", () => this.#makeFree()));
@@ -81,25 +65,15 @@ export class OrderCopy {
     if (missing.length > 0) this.element.append(warningNotice("Some products were left out", gone));
     if (given.replaces) {
       const payment = given.paid ? `, and takes over its payment of ${this.total}` : "";
-      this.#say(`This order replaces the cancelled ${this.name}${payment}.`, this.#plainButton());
+      const parcel = copy.ships_with ? ` It is shipped with order ${copy.ships_with}.` : "";
+      this.#say(
+        `This order replaces the cancelled ${this.name}${payment}.${parcel}`,
+        this.#plainButton(),
+      );
     } else if (copy.cannot_replace && !other) {
       setChildren(this.status, this.refusal(copy.cannot_replace.message));
       this.form.element.hidden = this.form.inputs.disabled = true;
     }
-  }
-
-  /** Keep the original's shipping price only for the same parcel. The quote prices any other. */
-  draw() {
-    if (!this.#shipping) return;
-    const { price, parcel } = this.#shipping;
-    this.form.terms.price.showValue(parcel === this.#describeParcel() ? price : undefined);
-  }
-
-  /** Return a text that changes whenever the goods or the shipping method do. */
-  #describeParcel() {
-    const { lines, terms } = this.form;
-    const units = [...lines.rows].map(([id, { quantity }]) => [id, quantity.value]);
-    return JSON.stringify([terms.wanted, units]);
   }
 
   /** Create a notice that says why the original cannot be replaced, and offers a plain copy. */
@@ -109,7 +83,7 @@ export class OrderCopy {
   }
 
   /** Create the notice that offers to leave out the original's refunded units. */
-  #refundedNotice(/** @type {Api.OrderCopy} */ copy, /** @type {Api.Order} */ order) {
+  #refundedNotice(/** @type {Api.OrderDraft} */ copy, /** @type {Api.Order} */ order) {
     const refunded = copy.refunded ?? [];
     const unrefunded = /** @type {Api.OrderLineArgs[]} */ (copy.unrefunded_lines);
     const units = listUnits(refunded, order.lines);
@@ -143,6 +117,7 @@ export class OrderCopy {
       const { form } = this;
       if (form.isSending) return;
       this.link.replaces = undefined;
+      form.draft.source = { ...form.draft.source, plain: true };
       form.element.hidden = form.inputs.disabled = false;
       form.terms.clearPayment();
       form.problem.replaceChildren();
@@ -158,10 +133,15 @@ export class OrderCopy {
   }
 
   #makeFree() {
-    const { lines, terms } = this.form;
-    for (const row of lines.rows.values()) row.showAmounts(0, 0);
-    terms.price.showValue(0);
-    this.#shipping = null;
+    const { lines, terms, draft } = this.form;
+    const rows = [...lines.rows.values()];
+    for (const field of [terms.price, ...rows.map(({ price }) => price)]) {
+      field.showValue(0);
+      draft.keep(field.input);
+    }
+    for (const row of rows) row.showDiscount(undefined);
+    terms.percent.showValue(undefined);
+    draft.keep(terms.percent.input);
     this.form.update();
   }
 }

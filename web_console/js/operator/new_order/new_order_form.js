@@ -15,6 +15,7 @@ import { OrderAddition } from "./new_order_addition.js";
 import { buyerFields } from "./new_order_buyer.js";
 import { confirmPrices, invoiceNotice } from "./new_order_checks.js";
 import { OrderCopy } from "./new_order_copy.js";
+import { FormDraft } from "./new_order_draft.js";
 import { OrderLines } from "./new_order_lines.js";
 import { OrderTerms } from "./new_order_terms.js";
 
@@ -33,6 +34,7 @@ export class OrderForm {
   invoice = h("div");
   invoiceWarning = h("p", { class: "badge warn" });
   difference = h("p", { role: "status" });
+  draft = new FormDraft(this);
   copy = new OrderCopy(this);
   addition = new OrderAddition(this);
   problem = h("div", { role: "alert" });
@@ -65,12 +67,14 @@ export class OrderForm {
     const cards = [products, card("Customer", buyer.content, this.invoice), this.delivery];
     const main = h("div", { onrecount: () => this.update(true) }, cards);
     const payment = [terms.isPaid, terms.paidBy, terms.reference, terms.payment, terms.days];
-    const discounts = fieldRow(terms.code, terms.percent);
+    const discounts = [this.draft.note, fieldRow(terms.code, terms.percent)];
     const side = card("Payment", this.totals, discounts, ...payment.map(({ element }) => element));
     this.inputs = h("fieldset", { class: "two-columns new-order" }, main, side);
     // A discount code or a postcode is priced only once it is complete.
-    this.inputs.oninput = (/** @type {any} */ { target }) =>
-      target.name?.endsWith("code") || this.update();
+    this.inputs.oninput = (/** @type {any} */ { target }) => {
+      this.draft.keep(target);
+      if (!target.name?.endsWith("code")) this.update();
+    };
     this.inputs.onchange = () => this.update();
     const notes = [this.problem, this.invoiceWarning, this.difference];
     const dock = h("div", { class: "dock" }, notes, this.button);
@@ -125,7 +129,6 @@ export class OrderForm {
       isFree: quote?.total === 0,
       isMailed: this.#read().notify,
     });
-    this.copy.draw();
     this.addition.draw();
     if (this.addition.original) terms.handedOver.element.hidden = true;
     this.delivery.hidden = terms.handedOver.value;
@@ -161,9 +164,26 @@ export class OrderForm {
     setText(this.button, this.#unconfirmed ? "Check again" : label);
   }
 
+  /** Bring the draft up to date, and resolve to whether that has succeeded. */
+  async #redraft() {
+    try {
+      if (!this.#unconfirmed) await this.draft.refresh();
+      return true;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.quote = null;
+      this.#asked = "";
+      this.#showError(error, false);
+      return false;
+    } finally {
+      this.#draw();
+    }
+  }
+
   /** Redraw the form, and fetch a quote if anything that affects the total has changed. */
   async update(isForced = false) {
     this.#draw();
+    if (!(await this.#redraft())) return;
     const { lines, handed_over, shipping_price, discount_code, discount_percent } = this.#read();
     const shipping_method = this.terms.method.element.closest("[hidden]")
       ? undefined
@@ -249,7 +269,8 @@ export class OrderForm {
     if (invalid === lines.search) invalid.showError("Add at least one product.");
     invalid?.input.focus();
     if (!invalid && !quote) await this.update(true);
-    if (invalid || !quote || !(await confirmPrices(lines, this.terms))) return null;
+    if (invalid || !quote || !(await this.#redraft())) return null;
+    if (!(await confirmPrices(lines, this.terms))) return null;
     const body = {
       ...this.#read(),
       ...this.copy.link,

@@ -129,11 +129,6 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
   const fields = h("div", { role: "group", "aria-label": name }, quantity.element);
   fields.append(price.element, amount, discount.element);
   const texts = new LineTexts(item, quantity);
-  /** @type {{ amount: number, units: number } | null} A copied discount, until staff type one. */
-  let copied = null;
-  discount.input.addEventListener("input", () => {
-    copied = null;
-  });
   const element = h(
     "li",
     {},
@@ -144,8 +139,6 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
   );
   const draw = () => {
     texts.followQuantity();
-    if (copied && quantity.value)
-      discount.showValue(Math.round((copied.amount * quantity.value) / copied.units));
     const stock = item.stock
       ? `Only ${formatInteger(item.stock)} ${stockWords(item)}`
       : "Out of stock";
@@ -155,13 +148,11 @@ function createLine(item, onclick, { shop, account, mayCharge }) {
     price.input.placeholder = formatAmount(item.price);
     setText(amount, formatMoney((price.value ?? item.price) * (quantity.value ?? 0)));
   };
-  const showAmounts = (/** @type {number | null} */ unitPrice, /** @type {number} */ amountOff) => {
-    price.showValue(unitPrice);
-    discount.showValue(amountOff || undefined);
+  const showDiscount = (/** @type {number | undefined} */ amountOff) => {
+    discount.showValue(amountOff);
     discount.element.hidden = !amountOff;
-    copied = amountOff ? { amount: amountOff, units: quantity.value } : null;
   };
-  return { item, quantity, price, discount, texts, element, draw, showAmounts };
+  return { item, quantity, price, discount, texts, element, draw, showDiscount };
 }
 
 /** @param {ReturnType<typeof integerField>} quantity the field @param {number} step @param {string} name */

@@ -70,7 +70,7 @@ export class OrderTerms {
 
   /**
    * Fill in arguments of `create_order`.
-   * @param {import("./new_order_copy.js").CopyArguments} copied
+   * @param {import("./new_order_draft.js").DraftArguments} copied
    */
   show(copied) {
     const { handed_over, shipping_method, shipping_price, discount_code, paid } = copied;

@@ -107,14 +107,12 @@ function explainNoRefund(/** @type {Account} */ account) {
     : "This is a refund. Ask someone with the Payments permission.";
 }
 
-/** Go to the form of an addition. All additions belong to the first order of their parcel. */
+/** Go to the form of an addition. */
 function openAdditionForm(
-  /** @type {Api.Order} */ { id, added_to: firstId, staff_entry: entry },
+  /** @type {Api.Order} */ { id },
   /** @type {Api.RequestedLine[]} */ lines = [],
 ) {
-  const query = new URLSearchParams({
-    add: firstId || (entry?.ships_with && entry.copied_from) || id,
-  });
+  const query = new URLSearchParams({ add: id });
   if (lines.length > 0) query.set("lines", JSON.stringify(lines));
   location.assign(`#new-order?${query}`);
 }
