@@ -110,3 +110,6 @@ UNVERSIONED_RESPONSES: Final = Capability(V16)
 
 ORDER_STATE: Final = Capability(V16)
 """A shard gives every order its ``state``."""
+
+EXPECTED_VALUES: Final = Capability(V16)
+"""``change_items`` and ``correct_order`` take the argument ``expected``."""

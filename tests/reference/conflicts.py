@@ -714,6 +714,13 @@ CAUSES: Final = (
         "`expected_version` is not the stored version",
     ),
     Cause(
+        "change_items correct_order",
+        "shop.machines.preconditions:check",
+        "A stored value is neither the `expected` nor the new one. `details.changed`"
+        " names the first few such fields",
+        "changed_meanwhile",
+    ),
+    Cause(
         "put_page remove_page",
         "shop.pages.rules:CHANGED",
         "`expected_version` is not the page's version",

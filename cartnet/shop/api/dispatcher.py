@@ -219,6 +219,7 @@ class Dispatcher:
                 raise still_upgrading(
                     "this shard" if is_shard else "the inventory",
                     f"omit {annotation.noun} until the upgrade has finished",
+                    argument=name,
                 )
         return await handler(context)
 

@@ -3,10 +3,10 @@
 from cartnet.base.errors import ApiError
 
 
-def still_upgrading(subject: str, consequence: str) -> ApiError:
+def still_upgrading(subject: str, consequence: str, **details: str) -> ApiError:
     """Build the error for a call that must wait until a group has been upgraded."""
     message = f"{subject} is still being upgraded: {consequence}"
-    return ApiError("unavailable", message, {"upgrading": True})
+    return ApiError("unavailable", message, {"upgrading": True, **details})
 
 
 def timed_out() -> ApiError:

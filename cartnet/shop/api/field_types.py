@@ -3,7 +3,7 @@
 Each ``description`` completes the error message "NAME must be ...".
 """
 
-from typing import TYPE_CHECKING, Annotated, Final, Literal
+from typing import TYPE_CHECKING, Annotated, Any, Final, Literal
 
 import msgspec
 from msgspec import Meta
@@ -431,4 +431,9 @@ def is_valid(value: object, field_type: object) -> bool:
 
 Positive = Annotated[
     int, Meta(ge=1, le=INTEGER_MAX, description=f"an integer from 1 to {INTEGER_MAX}")
+]
+
+JsonObject = Annotated[
+    dict[str, Any],
+    Meta(description="an object", extra_json_schema={"additionalProperties": True}),
 ]

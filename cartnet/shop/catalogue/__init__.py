@@ -10,6 +10,7 @@ Read in this order::
     commands.py         the commands that change items and stock
     results.py          items as the API returns them
     fields.py           applies a change to an item's row
+    expectations.py     compares the values that a change expects with the stored ones
     expected_prices.py  refuses a change that expects another price
     sale_prices.py      computes the prices of items during dated sales
     price_history.py    records earlier prices, and finds an item's prior price

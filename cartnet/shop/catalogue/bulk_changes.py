@@ -19,9 +19,10 @@ from cartnet.shop.catalogue import (
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import ChangeItems, StagedItem, given_fields
 from cartnet.shop.catalogue.details import ItemChange
+from cartnet.shop.catalogue.expectations import list_expectations
 from cartnet.shop.catalogue.inheritance.plan import plan_edit
 from cartnet.shop.catalogue.tables import ItemRow
-from cartnet.shop.machines import old_rules
+from cartnet.shop.machines import old_rules, preconditions
 from cartnet.shop.machines.stored_rejections import stored_rejection
 
 TOO_MANY: Final = stored_rejection(
@@ -61,6 +62,10 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
         after = after.with_change(old, fields.updated(old, change, index))
     if rejection := expected_prices.check(rows, changes):
         return rejection
+    if command.expected:
+        expectations = list_expectations(tables, command.expected, changes)
+        if rejection := preconditions.check(expectations):
+            return rejection
     replaced = _group_replaced_items(tables, command, removed)
     inheritance = plan_edit(tables, [*changes, *replaced], removed, with_details=True)
     if isinstance(inheritance, CommandRejected):
@@ -128,9 +133,7 @@ def check_positions(
     """Refuse changes after which one call could not renumber all positions."""
     if not any(each.position for each in changes):
         return None
-    # Imports set no positions, but one that is being merged may have removed items.
-    stored = tables.select(ItemRow, "position IS NOT NULL AND removed = 0")
-    rows = view.get_many(tables, [row.item for row in stored])
+    rows = view.positioned(tables)
     positions = {row.item: row.position for row in rows if row.item not in removed}
     positions |= {c.item: c.position for c in changes if c.position is not None}
     count = sum(map(bool, positions.values()))

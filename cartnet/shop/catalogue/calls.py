@@ -6,6 +6,7 @@ from msgspec import Meta
 
 from cartnet.base import versions
 from cartnet.base.categories import category_path
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import (
     IMPORT_JOB_PART_ITEMS_MAX,
     ITEM_IDS_MAX,
@@ -14,7 +15,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.annotations import Logged, Needs, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import AnyCall, Call
 from cartnet.shop.api.field_types import (
@@ -27,6 +28,7 @@ from cartnet.shop.api.field_types import (
     ItemIds,
     ItemName,
     JobPartNumber,
+    JsonObject,
     PartCount,
     PartNumber,
     Price,
@@ -64,6 +66,7 @@ from cartnet.shop.catalogue.details import (
 from cartnet.shop.catalogue.page_revision import PageRevision
 from cartnet.shop.catalogue.renaming.renames import is_within
 from cartnet.shop.catalogue.results import (
+    DescribedItem,
     DescribedItems,
     Imported,
     ImportStatus,
@@ -150,6 +153,10 @@ class GetImportArgs(Arguments, frozen=True):
     by: Trusted[SingleLine] | None = None
 
 
+EXPECTED_ITEMS_MAX: Final = 2 * ITEM_IDS_MAX
+"""The most items that ``expected`` can name in ``change_items``."""
+
+
 class ListItemsArgs(Arguments, frozen=True):
     """Selects a page of items: those whose ids sort above the id in ``after``."""
 
@@ -203,6 +210,27 @@ class SharedChangeArgs(ItemDetails, frozen=True):
     scheduled_sale: Annotated[ScheduledSale, Since(versions.V15)] | None = None
 
 
+class ExpectedValuesArgs(Arguments, frozen=True):
+    """The values that you have seen in some items.
+
+    :ivar values: Maps fields to what ``list_items`` showed, or to null if it showed
+        none.
+    """
+
+    ids: ItemIds
+    values: JsonObject
+
+    def __post_init__(self) -> None:
+        if unknown := self.values.keys() - DescribedItem.__struct_fields__:
+            raise ValueError(f"an item has no field {quote_value(min(unknown))}")
+
+
+_Expected = Annotated[
+    tuple[ExpectedValuesArgs, ...],
+    list_of(SHARED_CHANGES_MAX, "objects with ids and values", 0),
+]
+
+
 class ChangeItemsArgs(Arguments, frozen=True):
     """The arguments of ``change_items``.
 
@@ -214,6 +242,11 @@ class ChangeItemsArgs(Arguments, frozen=True):
         that already exists fails with ``conflict``.
     :ivar remove: The ids of the items to remove. They need not exist. If ``items`` sets
         a ``group`` on one that has none, that group's variants take its place.
+    :ivar expected: Keeps the call from replacing values that you have not seen. It
+        fails with the reason ``changed_meanwhile`` if a stored value is neither the
+        expected nor the new one. ``details.changed`` then lists up to ten objects with
+        ``item`` and ``field``. If you expect any ``position``, the call also fails if
+        another item has one that you give.
     """
 
     items: Annotated[
@@ -222,6 +255,12 @@ class ChangeItemsArgs(Arguments, frozen=True):
     add: Logged[_AnyItemIds] = ()
     remove: Logged[_AnyItemIds] = ()
     by: Trusted[SingleLine] | None = None
+    expected: Annotated[_Expected | None, Needs(versions.V16, "expected")] = None
+
+    def __post_init__(self) -> None:
+        ids = {item for each in self.expected or () for item in each.ids}
+        if len(ids) > EXPECTED_ITEMS_MAX:
+            raise ValueError(f"expected must name at most {EXPECTED_ITEMS_MAX} items")
 
 
 class StagedItemArgs(ItemChange, frozen=True):

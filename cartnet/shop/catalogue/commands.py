@@ -118,6 +118,13 @@ def given_fields(change: SharedChange) -> dict[str, Any]:
     return {name: value for name, value in values.items() if value is not None}
 
 
+class ExpectedValues(msgspec.Struct, frozen=True):
+    """The values that the author of a change saw in some items, by field."""
+
+    ids: tuple[str, ...]
+    values: dict[str, Any]
+
+
 class ChangeItems(StaffCommand, frozen=True, tag="change_items"):
     """Change, add and remove several items atomically.
 
@@ -137,6 +144,7 @@ class ChangeItems(StaffCommand, frozen=True, tag="change_items"):
     add: tuple[str, ...] = ()
     remove: tuple[str, ...] = ()
     by: str | None = None
+    expected: Annotated[tuple[ExpectedValues, ...] | None, Since(versions.V16)] = None
 
     @override
     def key_arguments(self) -> list[Any]:

@@ -184,6 +184,11 @@ def with_scheduled_sale(item: DescribedItem, row: ItemRow) -> DescribedItem:
     return item if sale is None else replace(item, scheduled_sale=sale)
 
 
+def to_listed(row: ItemRow, description: DescriptionRow | None) -> DescribedItem:
+    """Convert an item's rows to a response with its stored prices and its own sale."""
+    return with_scheduled_sale(_described(to_response(row, None), description), row)
+
+
 def _described(item: Item, description: DescriptionRow | None) -> DescribedItem:
     if description is None:
         return DescribedItem(**asdict(item))

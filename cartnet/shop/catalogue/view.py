@@ -110,6 +110,13 @@ def description(tables: Tables, item: str) -> DescriptionRow | None:
     return fields.updated_description(stored, decode_change(imported.change))
 
 
+def positioned(tables: Tables) -> list[ItemRow]:
+    """Return the items that have a position."""
+    # Imports set no positions, but one that is being merged may have removed items.
+    stored = tables.select(ItemRow, "position IS NOT NULL AND removed = 0")
+    return get_many(tables, [row.item for row in stored])
+
+
 def description_rows(tables: Tables, ids: Sequence[str]) -> dict[str, DescriptionRow]:
     """Return the descriptions of those items that have one, by id."""
     tables.load(DescriptionRow, ids)

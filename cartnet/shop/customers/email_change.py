@@ -18,7 +18,7 @@ from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.customers.deletion import open_orders
 from cartnet.shop.customers.email_rules import list_correctors
 from cartnet.shop.orders import contacts
-from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
+from cartnet.shop.orders.corrections import OUTDATED_CONTACT
 from cartnet.shop.orders.owners import BY_LINK
 from cartnet.shop.orders.tables import OrderRow
 
@@ -65,7 +65,7 @@ async def correct_open_orders(
         try:
             await dispatcher.propose(command, context.deadline)
         except ApiError as error:
-            if not CHANGED_MEANWHILE.caused(error):
+            if not OUTDATED_CONTACT.caused(error):
                 raise
         else:
             after = order.log_index

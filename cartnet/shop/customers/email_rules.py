@@ -10,7 +10,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.orders import events
 from cartnet.shop.orders.contacts import digest
-from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
+from cartnet.shop.orders.corrections import OUTDATED_CONTACT
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, PENDING, check_not_busy
 from cartnet.shop.orders.rules import by_id
 from cartnet.shop.orders.tables import OrderRow
@@ -35,7 +35,7 @@ def change_email(
     if order is None or order.username != command.user:
         return None
     if digest(order.contact) != command.replaces:
-        return CHANGED_MEANWHILE
+        return OUTDATED_CONTACT
     if order.placed_at is None:
         return PENDING
     if busy := check_not_busy(tables, order):

@@ -15,6 +15,7 @@ Read in this order::
     idempotency.py        stores outcomes by idempotency key
     stored_rejections.py  the rejection messages that must never change
     content_versions.py   the versions that reveal a concurrent edit
+    preconditions.py      refuses an edit whose author has not seen the stored values
     old_rules.py          the format versions at which the rules have changed
     owner_notices.py      the queue of notices to be mailed to the owner
     daily_notices.py      the queue for the mails that the owner gets once a day

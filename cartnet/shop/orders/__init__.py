@@ -27,6 +27,7 @@ Read in this order::
     due_dates.py          starts the payment term of an order on invoice
     move_to_cart.py       cancels an unpaid order, and refills the cart
     corrections.py        corrects an order's contact and texts, and adds staff notes
+    expectations.py       compares the values that a correction expects
     steps/                passes an order's changes on to its additions, and back
     swap_history/         an order's swaps, and the lines that it had before each
     invoicing.py          writes invoices and credit notes when an order changes

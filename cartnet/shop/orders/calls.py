@@ -6,12 +6,13 @@ import msgspec
 from msgspec import Meta
 
 from cartnet.base import versions
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import CART_LINES_MAX
 from cartnet.replication.objects.layout import Since
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField, check_email
-from cartnet.shop.api.annotations import Logged, Trusted
+from cartnet.shop.api.annotations import Logged, Needs, Trusted
 from cartnet.shop.api.arguments import NoArguments, list_of
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.field_types import (
@@ -22,6 +23,7 @@ from cartnet.shop.api.field_types import (
     GroupId,
     GroupName,
     ItemId,
+    JsonObject,
     LinkSecret,
     Note,
     OrderId,
@@ -49,6 +51,7 @@ from cartnet.shop.orders.commands import (
     ReleaseOrder,
     ShipOrder,
 )
+from cartnet.shop.orders.expectations import is_expectable
 from cartnet.shop.orders.next_number import SetNextOrderNumber
 from cartnet.shop.orders.results import (
     EventOrders,
@@ -337,6 +340,11 @@ class CorrectOrderArgs(Arguments, frozen=True):
         ``billing_address``, ``vat_id``, ``marketing_consent`` and ``source``.
     :ivar lines: Replaces all personal texts of these lines, unless the order is shipped
         or cancelled. The texts are not compared with the items' ``text_field``.
+    :ivar expected: Keeps the call from replacing details that you have not seen. It
+        maps ``address``, ``billing_address``, ``vat_id``, ``contact.FIELD`` or
+        ``texts.ITEM`` to what ``get_order`` showed, or to null. The call fails with the
+        reason ``changed_meanwhile`` if a stored value is neither the expected nor the
+        new one. ``details.changed`` then lists up to ten objects with that ``field``.
     """
 
     order: Logged[OrderId]
@@ -350,8 +358,11 @@ class CorrectOrderArgs(Arguments, frozen=True):
         tuple[CorrectedLineArgs, ...],
         list_of(CART_LINES_MAX, "objects with item and texts", 0),
     ] = ()
+    expected: Annotated[JsonObject | None, Needs(versions.V16, "expected")] = None
 
     def __post_init__(self) -> None:
+        if unknown := [key for key in self.expected or () if not is_expectable(key)]:
+            raise ValueError(f"expected cannot have the key {quote_value(unknown[0])}")
         if len({line.item for line in self.lines}) != len(self.lines):
             raise ValueError("lines must not repeat an item")
         check_email("contact.email", self.contact.email if self.contact else None)

@@ -142,6 +142,7 @@ class CorrectOrder(KeyedCommand, frozen=True, tag="correct_order"):
     by: str | None = None
     lines: Annotated[tuple[CorrectedLine, ...], Since(versions.V12)] = ()
     removes_source: Annotated[bool, Since(versions.V14)] = False
+    expected: Annotated[dict[str, Any] | None, Since(versions.V16)] = None
 
 
 class NoteOrder(KeyedCommand, frozen=True, tag="note_order"):

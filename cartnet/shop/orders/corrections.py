@@ -20,6 +20,7 @@ from cartnet.shop.carts.texts import (
     encode_texts,
     exceeds_limit,
 )
+from cartnet.shop.machines import preconditions
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import contacts, events, owners
 from cartnet.shop.orders.commands import (
@@ -28,6 +29,7 @@ from cartnet.shop.orders.commands import (
     CorrectOrder,
     NoteOrder,
 )
+from cartnet.shop.orders.expectations import list_expectations
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, CANCELLED, CHANGED_TOO_OFTEN
 from cartnet.shop.orders.results import NOTED
 from cartnet.shop.orders.steps.commands import CopiedContact
@@ -42,7 +44,7 @@ order's changes, so this leaves room to pack, ship and refund the order.
 _ANNOTATIONS_MAX: Final = STAFF_NOTES_MAX - 10  # Programs leave some notes for people.
 _META_BYTES_MAX: Final = 4096
 
-CHANGED_MEANWHILE: Final = CommandRejected(
+OUTDATED_CONTACT: Final = CommandRejected(
     "unavailable", "This order's details have just been changed. Try again."
 )
 ANONYMISED: Final = stored_rejection(
@@ -81,7 +83,7 @@ def correct(
     if order.username == GUEST_PREFIX:
         return ANONYMISED
     if contacts.digest(order.contact) != command.replaces:
-        return CHANGED_MEANWHILE
+        return OUTDATED_CONTACT
     with_contact = _correct_contact(order, command)
     if isinstance(with_contact, CommandRejected):
         return with_contact
@@ -90,6 +92,10 @@ def correct(
     corrected = _correct_texts(with_contact, command.lines)
     if isinstance(corrected, CommandRejected):
         return corrected
+    if command.expected:
+        expectations = list_expectations(command.expected, order, corrected)
+        if rejection := preconditions.check(expectations):
+            return rejection
     if corrected == order:
         return None
     # An objection to marketing or to keeping the source is always accepted, and is not

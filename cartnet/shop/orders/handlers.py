@@ -24,7 +24,7 @@ from cartnet.shop.orders import calls, contact_arguments, contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CorrectedLine, CorrectOrder
 from cartnet.shop.orders.copies import with_added_to, with_additions, with_copies
-from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
+from cartnet.shop.orders.corrections import OUTDATED_CONTACT
 from cartnet.shop.orders.exchanges import with_problem
 from cartnet.shop.orders.fulfilment import UNKNOWN, UNRETURNED
 from cartnet.shop.orders.holds import calls as hold_calls
@@ -231,7 +231,7 @@ class OrderHandlers:
             try:
                 order = await self._steps.propose(context, command)
             except ApiError as error:
-                if not CHANGED_MEANWHILE.caused(error):
+                if not OUTDATED_CONTACT.caused(error):
                     raise
             else:
                 assert isinstance(order, Order)
@@ -248,11 +248,12 @@ class OrderHandlers:
         if order is None:
             UNKNOWN.raise_()
         contact = contact_arguments.correct(contacts.decode_stored(order.contact), args)
+        unconditional = replace(args, expected=None)
         return CorrectOrder(
             session=None,
             key=context.request.key,
             order=args.order,
-            arguments=sha256(msgspec.json.encode(args)).hexdigest(),
+            arguments=sha256(msgspec.json.encode(unconditional)).hexdigest(),
             replaces=contacts.digest(order.contact),
             contact=contacts.encode(contact),
             found_by=contacts.search_text(contact),
@@ -261,6 +262,7 @@ class OrderHandlers:
             by_kind=context.by_kind,
             lines=tuple([CorrectedLine(ln.item, ln.texts) for ln in args.lines]),
             removes_source="source" in args.remove,
+            expected=args.expected,
         )
 
     async def _find_orders(

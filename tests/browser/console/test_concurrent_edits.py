@@ -1,6 +1,6 @@
 """Dialogs for orders, products and reviews, with two people or a failed request."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import pytest
@@ -112,10 +112,13 @@ def test_a_corrected_address_is_neither_undone_nor_missed(
 
     confirm(dialog(street.page, "Correct order"), "Save")
 
-    submit_in_vain(city, "Save", "has another address now")
+    submit_in_vain(city, "Save", "Am Wall 2")
+    expect(field(city, "Street address")).to_have_value("Am Wall 2")
+    confirm(city, "Save")
     submit_in_vain(shipping, "Mark as shipped", "has another address now")
     confirm(dialog(phone.page, "Correct order"), "Save")
-    assert fetch_order(shop, order)["address"] == {**ADDRESS, "line1": "Am Wall 2"}
+    corrected = {**ADDRESS, "line1": "Am Wall 2", "city": "Kiel"}
+    assert fetch_order(shop, order)["address"] == corrected
 
 
 def test_a_note_is_added_although_the_order_was_shipped(
@@ -255,6 +258,50 @@ def test_the_product_form_shows_the_values_that_it_would_replace(
     save_item(second)
     assert stored(shop, item)["description"] == "Blue. Tall. Light."
     assert shop.price(item) == 400
+
+
+def just_before_saving(page: Page, change: Callable[[], object]) -> None:
+    """Let a colleague's change arrive between the page's last read and its write."""
+
+    def overtake(route: Route) -> None:
+        if route.request.method == "PATCH":
+            change()
+        route.continue_()
+
+    page.route("**/api/v1/inventory", overtake, times=1)
+
+
+def test_the_product_form_misses_no_change_of_the_same_moment(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    item = shop.put_item(shop.unique_name("JUG"), "Jug")
+    page = open_page(browsers, shop, f"items/{item}")
+    field(page, "Brand").fill("Ours")
+    theirs = {"item": item, "brand": "Theirs", "weight_grams": 300}
+    just_before_saving(page, lambda: shop.operator.call("change_item", theirs))
+
+    submit_in_vain(page.get_by_role("form", name="Product"), "Save", "Theirs")
+    assert stored(shop, item)["brand"] == "Theirs"
+
+    save_item(page)
+    assert stored(shop, item).items() >= {"brand": "Ours", "weight_grams": 300}.items()
+
+
+def test_a_move_misses_no_change_of_the_same_moment(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    name = shop.unique_name("Kettle")
+    item = shop.put_item(name, name, category="Kitchen")
+    search = {"text": name}
+    eventually(lambda: shop.operator.call("find_items", search)["items"], "it is found")
+    page = open_page(browsers, shop, "items")
+    page.get_by_role("checkbox", name=name).check()
+    modal = start(page, "Move …", {"New category": "Garden"})
+    theirs = {"item": item, "category": "Sale"}
+    just_before_saving(page, lambda: shop.operator.call("change_item", theirs))
+
+    submit_in_vain(modal, "Move", f"The categories of {name} have changed")
+    assert stored(shop, item)["category"] == "Sale"
 
 
 def test_a_colleagues_arrangement_is_kept(browsers: Browsers, shop: ShopHelper) -> None:

@@ -381,6 +381,13 @@ def test_a_scan_adds_its_item_from_every_control(browsers, shop, pace, end, is_p
     original = enter_order(
         shop, lines, billing_address=BROOKLYN, shipping_method="express"
     )
+    office = BROOKLYN | {"company": "Engines Ltd"}
+    enter_order(
+        shop,
+        [{"item": "MUG"}],
+        contact=original["contact"] | {"address": None},
+        billing_address=office,
+    )
     page = open_copy(browsers, shop, original)
     email = original["contact"]["email"]
     page.get_by_role("combobox", name="Find a customer").fill(email)
@@ -541,7 +548,6 @@ def test_an_earlier_buyer_fills_in_her_details(browsers, shop):
     page.get_by_role("combobox", name="Find a customer").fill(email)
     page.get_by_role("option", name=email).click()
     expect(field(page, "VAT ID")).to_have_value("DE123456789")
-    field(page, "Earlier addresses").select_option(index=1)
     page.get_by_label("Email the order to the customer").uncheck()
     order = create(page, shop, "10.40")
 

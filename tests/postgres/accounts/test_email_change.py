@@ -4,7 +4,7 @@ from cartnet.base.contact import Contact
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.customers.commands import ChangeOrderEmail
 from cartnet.shop.orders import contacts
-from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
+from cartnet.shop.orders.corrections import OUTDATED_CONTACT
 from tests.postgres.two_processes import TwoProcessTestCase, concurrently
 
 
@@ -25,5 +25,5 @@ class EmailChangeTests(TwoProcessTestCase):
 
         results = await concurrently(map(change, range(6)))
 
-        self.assertEqual(results.count(CHANGED_MEANWHILE), 5)
+        self.assertEqual(results.count(OUTDATED_CONTACT), 5)
         self.assertEqual(len(await self.shop.events()), 2)

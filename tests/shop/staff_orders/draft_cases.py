@@ -37,6 +37,13 @@ def add(shop, first):
     return enter(shop, draft(shop, add_to=first["id"], lines=[BOOK])["arguments"])
 
 
+def register(shop, email):
+    """Create the account ``grace``, and return its session."""
+    login = {"username": "grace", "password": "a ship in port is safe"}
+    shop.ask("create_account", **login, email=email)
+    return shop.ask("login", **login)["session"]
+
+
 def shipping_price(shop, original, **chosen):
     arguments = draft(shop, copy=original["id"], **chosen)["arguments"]
     return arguments.get("shipping_price")
@@ -190,23 +197,24 @@ class Drafts:
             return drafted.get("account"), drafted["arguments"].get("user")
 
         assert find_account() == (None, None)
-        shop.buy()
-        assert find_account() == ("ada", None)
-        shop.staff("set_email", user="ada", email=EMAIL)
-        assert find_account() == ("ada", "ada")
+        grace = register(shop, "other@example.com")
+        shop.buy(grace)
+        assert find_account() == ("grace", None)
+        shop.staff("change_account", user="grace", email=EMAIL)
+        assert find_account() == ("grace", "grace")
         guests = [enter(shop, PHONE_ORDER, contact={"email": EMAIL}) for _ in range(4)]
-        assert find_account() == ("ada", None)
+        assert find_account() == ("grace", None)
         for each in guests:  # Some of them are on the other shard.
-            shop.ask("keep_order", shop.ada, **link(shop, each))
-        assert find_account() == ("ada", "ada")
+            shop.ask("keep_order", grace, **link(shop, each))
+        assert find_account() == ("grace", "grace")
 
     def test_an_account_gets_only_its_own_details(self, shop):
         shop.pay(shop.buy())
-        shop.staff("set_email", user="bob", email=EMAIL)
+        register(shop, EMAIL)
 
-        assert draft(shop, user="bob")["arguments"] == {
+        assert draft(shop, user="grace")["arguments"] == {
             "contact": {"email": EMAIL},
-            "user": "bob",
+            "user": "grace",
             "lines": [],
         }
 

@@ -58,7 +58,7 @@ def _follow(
         tables.remove(step)
         return None
     if _is_outdated(target, step, command.copied):
-        return corrections.CHANGED_MEANWHILE
+        return corrections.OUTDATED_CONTACT
     tables.remove(step)
     result: CommandResult = NoResult()
     match action := step.decode_action():

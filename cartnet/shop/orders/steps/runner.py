@@ -17,7 +17,7 @@ from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.private_links import new_access_key
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import contacts
-from cartnet.shop.orders.corrections import CHANGED_MEANWHILE
+from cartnet.shop.orders.corrections import OUTDATED_CONTACT
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.steps import planner
 from cartnet.shop.orders.steps import tables as steps
@@ -83,7 +83,7 @@ class StepRunner:
             try:
                 result = await dispatcher.propose(command, context.deadline)
             except ApiError as error:
-                if not CHANGED_MEANWHILE.caused(error):
+                if not OUTDATED_CONTACT.caused(error):
                     raise
             else:
                 break

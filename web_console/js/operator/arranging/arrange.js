@@ -3,19 +3,19 @@
 
 import { ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
-import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
+import { ApiError, newIdempotencyKey } from "../../lib/api.js";
 import { confirmDialog } from "../../lib/dialog.js";
 import { h, KeyedList, setChildren, setText } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { findItems, findWhile } from "../items/item_api.js";
 import { describeItem } from "../items/item_picker.js";
-import { isSame, titleOf } from "../items/item_values.js";
+import { titleOf } from "../items/item_values.js";
 import { combobox } from "../widgets/combobox.js";
+import { changedMeanwhile, writeIf } from "../widgets/conditional_write.js";
 import { errorNotice, showReadErrorIn } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { Poller } from "../widgets/poller.js";
-import { beforeWrite } from "../widgets/requests.js";
 import { backLink, section } from "../widgets/sections.js";
 
 /**
@@ -46,11 +46,10 @@ export class Arrange {
   /** @type {Product[]} */
   #products = [];
   #count = 0; // The number of products, from the top, that have a position.
-  /** @type {Product[] | null} The items that have a position. The first save fetches them. */
-  #stored = null;
-  /** @type {Product[]} The products with a position, as they were last loaded or saved. */
-  #placed = [];
-  #revision = 0; // The catalogue's revision that includes our last save.
+  /** @type {Product[]} The items that have a position, as they were last loaded or saved. */
+  #stored = [];
+  /** Whether the next load is to fetch those too. The search may not have our own last save yet. */
+  #needsStored = true;
   #saves = Promise.resolve();
 
   constructor() {
@@ -70,12 +69,13 @@ export class Arrange {
     this.element = h("div", { class: "stack" }, this.problem, card);
     // The poller only repeats a load that has failed.
     this.loader = new Poller(
-      findProducts,
-      (/** @type {Product[]} */ products) => {
+      // In this order, a change between the two reads makes the next save fail, and not overwrite.
+      async () => [this.#needsStored ? await findPositionedItems() : null, await findProducts()],
+      (/** @type {[Product[] | null, Product[]]} */ [stored, products]) => {
         this.stop();
+        [this.#stored, this.#needsStored] = [stored ?? this.#stored, false];
         if (this.#products.length === 0) this.problem.replaceChildren();
-        this.#placed = products.filter(isPlaced);
-        this.#show(products, this.#placed.length);
+        this.#show(products, products.filter(isPlaced).length);
         setText(this.note, products.length ? "" : "No products yet.");
       },
       showReadErrorIn(this.problem),
@@ -83,7 +83,10 @@ export class Arrange {
   }
 
   draw() {}
-  opened = () => this.loader.start();
+  opened = () => {
+    this.#needsStored = true;
+    this.loader.start();
+  };
   stop = () => this.loader.stop();
 
   #show(products = this.#products, count = this.#count) {
@@ -197,20 +200,18 @@ export class Arrange {
     this.unsaved += 1;
     this.#saves = this.#saves.then(async () => {
       try {
-        await beforeWrite(rejectOutdatedOrder(this.#placed, this.#revision));
-        const placed = products.slice(0, count);
-        [this.#stored, this.#revision] = await savePositions(placed, this.#stored);
-        this.#placed = placed;
+        this.#stored = await savePositions(products.slice(0, count), this.#stored);
         this.problem.replaceChildren();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        [this.#stored, needsLoad] = [null, true];
+        if (changedMeanwhile(error).length > 0) error.message = OUTDATED;
+        this.#needsStored = needsLoad = true;
         setChildren(this.problem, errorNotice(error));
         this.problem.scrollIntoView({ block: "nearest" });
         if (!this.list.isConnected) toast(`The order of products was not saved. ${error.message}`);
       }
       this.unsaved -= 1;
-      if (needsLoad && products === this.#products && this.list.isConnected) this.opened();
+      if (needsLoad && products === this.#products && this.list.isConnected) this.loader.start();
     });
   }
 }
@@ -221,25 +222,11 @@ function findProducts() {
 }
 
 /**
- * Throw a conflict unless the `placed` products are still those with a position, in that order.
- * @type {(placed: Product[], revision: number) => Promise<void>}
- */
-async function rejectOutdatedOrder(placed, revision) {
-  // The search for any group reports the index's revision. An index that lacks our own last save
-  // has no later one either.
-  const index = await findItems({ group: "-" });
-  if ((index.revision ?? 0) < revision) return;
-  const current = (await findProducts()).filter(isPlaced);
-  if (!isSame(current.map(keyOf), placed.map(keyOf))) throw new ApiError("conflict", OUTDATED);
-}
-
-/**
  * Number the products, each on one of its items, and clear all other positions. Resolves to those
- * items and the catalogue's new revision.
- * @type {(products: Product[], stored: Product[] | null) => Promise<[Product[], number]>}
+ * items. It fails unless the items that have a position are still the `stored` ones.
+ * @type {(products: Product[], stored: Product[]) => Promise<Product[]>}
  */
-async function savePositions(products, known) {
-  const stored = known ?? (await findPositionedItems());
+async function savePositions(products, stored) {
   const placed = products.map((product, index) => {
     const item = stored.find((each) => keyOf(each) === keyOf(product)) ?? product;
     return { ...item, position: index + 1 };
@@ -249,8 +236,12 @@ async function savePositions(products, known) {
   // An unchanged item is left out, because each change is reported to apps.
   for (const { id, position } of stored) if (positions.get(id) === position) positions.delete(id);
   const items = [...positions].map(([id, position]) => ({ ids: [id], position }));
-  const saved = await api("PATCH", "/inventory", { body: { items }, key: newIdempotencyKey() });
-  return [placed, saved.revision];
+  /** @type {Map<string, unknown>} */
+  const seen = new Map(placed.map(({ id }) => [id, null]));
+  for (const { id, position } of stored) seen.set(id, position);
+  const expected = [...seen].map(([id, position]) => ({ ids: [id], values: { position } }));
+  await writeIf("PATCH", "/inventory", { expected }, { body: { items }, key: newIdempotencyKey() });
+  return placed;
 }
 
 /** Fetch the items that have a position. Their products come first, each with all its variants. */

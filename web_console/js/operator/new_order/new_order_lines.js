@@ -3,7 +3,7 @@
 
 import { QUANTITY_MAX, STOCK_MAX } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
-import { ApiError, api } from "../../lib/api.js";
+import { ApiError } from "../../lib/api.js";
 import { h, icon, setText } from "../../lib/dom.js";
 import { formatAmount, formatInteger, formatMoney } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
@@ -17,10 +17,12 @@ import {
 } from "../items/item_picker.js";
 import { variantName } from "../items/item_values.js";
 import { LineTexts } from "../personal_text/line_texts.js";
+import { changeItems } from "../products/item_changes.js";
 import { combobox } from "../widgets/combobox.js";
+import { changedMeanwhile } from "../widgets/conditional_write.js";
 import { integerField, moneyField, reportEdit } from "../widgets/fields.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
-import { attempt, beforeWrite } from "../widgets/requests.js";
+import { attempt } from "../widgets/requests.js";
 
 /** @typedef {import("./new_order.js").Context} Context */
 /** @typedef {Api.Item | Api.Product} Item */
@@ -174,11 +176,7 @@ function openRecount(/** @type {Item} */ item, /** @type {HTMLElement} */ contro
     title: `Recount “${variantName(item)}”`,
     fields: [integerField("stock", `Units ${stockWords(item)}`, options)],
     confirmLabel: "Save stock",
-    send: async (body, { key }) => {
-      await rejectOutdatedCount(item, body.stock);
-      await api("PATCH", `/inventory/${encodeURIComponent(item.id)}`, { body, key });
-      item.stock = body.stock;
-    },
+    send: ({ stock }, { key }) => saveCount(item, stock, key),
     done: () => {
       control.focus();
       control.dispatchEvent(new Event("recount", { bubbles: true }));
@@ -186,12 +184,21 @@ function openRecount(/** @type {Item} */ item, /** @type {HTMLElement} */ contro
   });
 }
 
-/** Throw a conflict, once, if saving a count would undo a change of the stock, such as a sale. */
-async function rejectOutdatedCount(/** @type {Item} */ item, /** @type {number} */ count) {
-  const { stock } = await beforeWrite(getItem(item.id));
-  if (stock === item.stock || stock === count) return;
-  const change = `from ${formatInteger(item.stock)} to ${formatInteger(stock)}`;
-  item.stock = stock;
-  const problem = `The stock has changed ${change} meanwhile. Check your number, and save again.`;
-  throw new ApiError("conflict", problem, { details: { field: "stock" } });
+/**
+ * Save a count. If that would undo a change of the stock, such as a sale, show that change first.
+ * @param {Item} item @param {number} stock @param {string} key
+ */
+async function saveCount(item, stock, key) {
+  const seen = item.stock;
+  try {
+    const edit = { changes: [[item.id, { stock }]], expected: [[item.id, { stock: seen }]] };
+    await changeItems(edit, key, undefined);
+    item.stock = stock;
+  } catch (error) {
+    if (changedMeanwhile(error).length === 0) throw error;
+    item.stock = (await getItem(item.id)).stock;
+    const change = `from ${formatInteger(seen)} to ${formatInteger(item.stock)}`;
+    const problem = `The stock has changed ${change} meanwhile. Check your number, and save again.`;
+    throw new ApiError("conflict", problem, { details: { field: "stock" } });
+  }
 }

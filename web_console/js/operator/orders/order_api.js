@@ -10,16 +10,7 @@ import { listUnmatchedPayments } from "./unmatched_payments.js";
 const NUMBER_PREFIX = /^(order ?)?(n[or]\.?|№)? ?#?/i;
 
 /** The words for the details that an action can replace or rely on, by their names in the API. */
-const DETAILS = {
-  address: "address",
-  billing_address: "billing address",
-  email: "email address",
-  name: "name",
-  note: "order note",
-  phone: "phone number",
-  tracking: "tracking number",
-  vat_id: "VAT ID",
-};
+const DETAILS = { address: "address", tracking: "tracking number" };
 
 /** The orders, as they were displayed, for which an action was sent and got no response. */
 const unconfirmed = new WeakSet();
@@ -132,7 +123,8 @@ export async function updateOrder(order, action, body, { key, isRetry = false, c
 async function rejectOutdatedAction(shown, action, body, isRetry) {
   const current = await beforeWrite(getOrder(shown.id));
   if (isRetry && isMarked(current, body)) return;
-  const change = describeChange(shown, current) ?? describeNewDetail(shown, current, action, body);
+  const detail = action === "mark" ? describeNewDetail(shown, current, body) : null;
+  const change = describeChange(shown, current) ?? detail;
   if (change === null) return;
   const isStillUnmarked = isRetry && current.delivery !== body.delivery;
   const mayBeOwnChange = unconfirmed.has(shown) && !isStillUnmarked;
@@ -148,16 +140,10 @@ function isMarked(order, { delivery, tracking }) {
   return order.delivery === delivery && (tracking === undefined || numbers.includes(tracking));
 }
 
-/** Describe a changed detail that an action would replace or rely on, or return null. */
-function describeNewDetail(before, after, action, body) {
+/** Describe a changed detail that "mark" would replace or rely on, or return null. */
+function describeNewDetail(before, after, body) {
   const read = (order, name) => JSON.stringify(order[name] ?? order.contact?.[name]);
-  const isChanged = (name) => DETAILS[name] && read(before, name) !== read(after, name);
-  const name = detailsOf(action, body).find(isChanged);
+  const names = "tracking" in body ? ["address", "tracking"] : ["address"];
+  const name = names.find((each) => read(before, each) !== read(after, each));
   return name ? `has another ${DETAILS[name]} now` : null;
-}
-
-/** Return the names of the details that an action replaces or relies on. */
-function detailsOf(action, { contact = {}, remove = [], ...rest }) {
-  if (action === "mark") return "tracking" in rest ? ["address", "tracking"] : ["address"];
-  return action === "correct" ? [...Object.keys({ ...contact, ...rest }), ...remove] : [];
 }

@@ -20,6 +20,7 @@ import { removeConsent } from "../product_reviews/consent_removal.js";
 import { SelectField } from "../widgets/fields.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { loadCountries } from "../widgets/place_fields.js";
+import { Correction, valueAt } from "./correction.js";
 import { updateOrder } from "./order_api.js";
 import { nameLinkedOrders } from "./order_copies.js";
 import { isGuest, isPickup, orderName, textWording } from "./order_labels.js";
@@ -182,6 +183,7 @@ async function correctTexts(order, title, account, done) {
     if (field.input) return null;
     return changed.map(({ line, list }) => ({ item: line.item, texts: list.texts }));
   };
+  const correction = new Correction(order);
   const field = { name: "lines", input: editors[0]?.list.fields[0].input, read };
   openFormDialog({
     title: `${title} of order ${orderName(order)}`,
@@ -199,7 +201,7 @@ async function correctTexts(order, title, account, done) {
       ),
     ),
     confirmLabel: "Save",
-    send: (body, options) => updateOrder(order, "correct", body, options),
+    send: (body, options) => correction.send(body, options),
     done: (updated) => {
       toast(`Order ${orderName(order)} updated.`);
       done(updated);
@@ -236,6 +238,16 @@ async function correct(order, shop, done) {
   const fields = [...address, ...contact, hasBilling, ...billing, vatId];
   const shown = Object.fromEntries(fields.map(({ name, value }) => [name, value]));
   const linked = nameLinkedOrders(order);
+  // After a conflict, the fields that the user has not edited show the other person's values.
+  const correction = new Correction(order, (current) => {
+    const unbilled = current.billing_address ? [] : billing;
+    for (const field of fields.filter((each) => !unbilled.includes(each))) {
+      const value = field === hasBilling ? unbilled.length === 0 : valueAt(current, field.name);
+      if (field.value === shown[field.name]) field.showValue(value);
+      shown[field.name] = value;
+    }
+    showBilling();
+  });
   openFormDialog({
     title: `Correct order ${orderName(order)}`,
     description:
@@ -258,7 +270,7 @@ async function correct(order, shop, done) {
     ],
     confirmLabel: "Save",
     send: (values, options) =>
-      updateOrder(order, "correct", correction(order, shown, values), options),
+      correction.send(changesBetween(correction.order, shown, values), options),
     done: (updated) => {
       toast(`Order ${orderName(order)} updated.`);
       done(updated);
@@ -352,7 +364,7 @@ function billingFields(order, countries, shop) {
 }
 
 /** Return the arguments for the values that differ from those `shown`, so that no other is lost. */
-function correction(order, shown, values) {
+function changesBetween(order, shown, values) {
   const body = { contact: {}, remove: [] };
   const changed = Object.keys(values).filter((path) => values[path] !== shown[path]);
   const objectOf = (argument) =>

@@ -1,7 +1,8 @@
 // Changes, adds and removes several items at once.
 
-import { ITEM_IDS_MAX } from "../../../generated/constants.js";
+import { HTTP_BODY_BYTES_MAX, ITEM_IDS_MAX } from "../../../generated/constants.js";
 import { ApiError, api } from "../../lib/api.js";
+import { writeIf } from "../widgets/conditional_write.js";
 
 /** This many new prices fit into one part of an import job, however long the ids are. */
 const PART_ITEMS = 150;
@@ -10,6 +11,7 @@ const PART_ITEMS = 150;
  * Apply an edit atomically, and resolve to the catalogue's new revision.
  *
  * @param changes `[id, fields]` for each item that is changed or added
+ * @param expected `[id, values]` for the values that the user has seen, and that the edit replaces
  * @param add the ids among them that must be new
  * @param remove the ids of the items to remove
  * @param onProgress called with the number of uploaded items, if there are too many for one call.
@@ -20,7 +22,18 @@ export async function changeItems(edit, key, onProgress) {
   const changes = withRegularPrices(edit.changes ?? [], add);
   if (changes.length > ITEM_IDS_MAX) return changeInJob(changes, key, onProgress);
   const body = { items: pack(changes), add, remove };
-  return (await api("PATCH", "/inventory", { body, key })).revision;
+  const condition = { expected: fitExpected(edit.expected ?? [], body) };
+  return (await writeIf("PATCH", "/inventory", condition, { body, key })).revision;
+}
+
+/** Return `expected` for a request. If that has no room, leave out the descriptions, or else all. */
+function fitExpected(expected, body) {
+  const short = expected.map(([id, { description, description_markdown, ...rest }]) => [id, rest]);
+  const fits = (each) =>
+    new Blob([JSON.stringify({ ...body, expected: each })]).size <= HTTP_BODY_BYTES_MAX;
+  return [expected, short]
+    .map((each) => pack(each).map(({ ids, ...values }) => ({ ids, values })))
+    .find((each) => each.length > 0 && fits(each));
 }
 
 /** Send `regular_price`, because a `price` that equals a sale price is ignored. */

@@ -10,6 +10,7 @@ import { OptionNames } from "./option_names.js";
 import { showThumbnails } from "./pictures_field.js";
 import { PortraitOffer } from "./portrait_offer.js";
 import { listVariants } from "./product_api.js";
+import { describeConflict, formFieldOf } from "./seen_values.js";
 import { SharedFields } from "./shared_fields.js";
 import { Variant } from "./variant.js";
 import { VariantsCard } from "./variants_card.js";
@@ -236,13 +237,9 @@ export class ProductForm {
       values.includes(null) ||
       !this.#checkVariants(kept) ||
       !isStockSettled ||
-      !(await this.shared.categories.checkCurrent()) ||
-      !this.#checkOverwrites(shared, values)
+      !(await this.shared.categories.checkCurrent())
     ) {
-      this.card.revealErrors();
-      const invalid = this.element.querySelector("[aria-invalid]");
-      invalid?.closest("details")?.setAttribute("open", "");
-      (invalid ?? this.card.stockQuestion).focus();
+      this.#revealErrors();
       return null;
     }
     const title = shared.title ?? this.shared.shown.title;
@@ -276,6 +273,9 @@ export class ProductForm {
     }
     return {
       changes: changes.filter(([, fields]) => Object.keys(fields).length > 0),
+      expected: kept.flatMap(({ id, isNew, seen }, index) =>
+        isNew ? [] : [[id, seen.replacedBy(changes[index][1])]],
+      ),
       add: kept.filter(({ isNew }) => isNew).map(({ id }) => id),
       remove: removed.map(({ id }) => id),
       moves: leaving.map(({ item, group: target }) => [item, { ...item, group: target.text }]),
@@ -293,11 +293,28 @@ export class ProductForm {
     return text || this.kept.length === 1 ? text : null;
   }
 
-  /** Return whether the user has seen every stored value that the edited ones replace. */
-  #checkOverwrites(shared, values) {
-    if (this.stored.length === 0) return true;
-    const results = this.kept.map((each, at) => each.isNew || each.overwrites.passes(values[at]));
-    return this.shared.overwrites.passes(shared) && results.every(Boolean);
+  #revealErrors() {
+    this.card.revealErrors();
+    const invalid = this.element.querySelector("[aria-invalid]");
+    invalid?.closest("details")?.setAttribute("open", "");
+    (invalid ?? this.card.stockQuestion).focus();
+  }
+
+  /**
+   * Show the stored values that a save would have replaced, so that the next save may do so. Return
+   * whether any of them has a field.
+   */
+  showConflicts(changed) {
+    const areShown = changed.map(({ item, field }) => {
+      const name = formFieldOf(field);
+      const shared = this.shared.fields.find((each) => each.name === name && each.touched);
+      if (!shared) return this.stored.find(({ id }) => id === item)?.showConflict(name);
+      shared.showError(describeConflict(name, this.shared.shown[name]));
+      for (const { seen } of this.stored) seen.accept(name);
+      return true;
+    });
+    if (areShown.includes(true)) this.#revealErrors();
+    return areShown.includes(true);
   }
 
   /** Return whether customers can tell the new and the changed variants from the others. */

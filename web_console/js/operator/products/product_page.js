@@ -8,6 +8,7 @@ import { toast } from "../../lib/toast.js";
 import { itemUrl, listCategories } from "../items/item_api.js";
 import { titleOf, variantName } from "../items/item_values.js";
 import { PreorderCard } from "../preorders/preorder_card.js";
+import { changedMeanwhile } from "../widgets/conditional_write.js";
 import { errorNotice, warningNotice } from "../widgets/error_notice.js";
 import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
@@ -275,7 +276,7 @@ export class ProductPage {
     if (!edit) return;
     const withCodes = this.account.hasPermission("settings");
     if (!this.#unconfirmed && !(await confirmMoves(edit.moves, withCodes))) return;
-    if (edit.changes.length + edit.remove.length > 0) await this.#send(edit);
+    if (edit.changes.length + edit.remove.length > 0 && !(await this.#send(edit))) return;
     const ids = product.kept.map(({ id }) => id);
     const staying = product.kept.filter(({ isLeaving }) => !isLeaving).map(({ id }) => id);
     const id = staying.includes(this.id) ? this.id : (staying[0] ?? ids[0]);
@@ -302,16 +303,23 @@ export class ProductPage {
 
   /**
    * Send an edit. While its outcome is unknown, the form is locked and can only repeat it, because
-   * a different edit would change the stock a second time.
+   * a different edit would change the stock a second time. Resolve to false if the form now shows
+   * somebody else's changes instead.
    */
   async #send(edit) {
     const key = this.#unconfirmed?.key ?? newIdempotencyKey();
     try {
       this.#revision = await changeItems(edit, key);
       this.#unconfirmed = null;
+      return true;
     } catch (error) {
       const isUnknown = error.outcomeUnknown || (this.#unconfirmed && error.isTransient);
       this.#unconfirmed = isUnknown ? { edit, key } : null;
+      const changed = changedMeanwhile(error);
+      if (changed.length === 0) throw error;
+      await this.#refresh({ needsAll: false });
+      this.product.element.disabled = false;
+      if (this.product.showConflicts(changed)) return false;
       throw error;
     }
   }

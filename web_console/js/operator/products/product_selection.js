@@ -7,8 +7,9 @@ import { formatInteger, formatMoney, plural } from "../../lib/format.js";
 import { toast } from "../../lib/toast.js";
 import { listPromotions } from "../arranging/category_moves.js";
 import { findAllItems, getItems, getRevision } from "../items/item_api.js";
-import { isSame, variantName } from "../items/item_values.js";
+import { variantName } from "../items/item_values.js";
 import { regularPrice } from "../items/sale_api.js";
+import { changedMeanwhile } from "../widgets/conditional_write.js";
 import { showReadErrorIn, warningNotice } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog } from "../widgets/form_dialog.js";
 import { MoreMenu } from "../widgets/more_menu.js";
@@ -206,6 +207,11 @@ export class ProductSelection {
           await changeItems(edited, key, showProgress);
         } catch (error) {
           if (error.code === "conflict") await check(); // It has the names and the prices.
+          const moved = new Set(changedMeanwhile(error).map(({ item }) => item));
+          const names = chosenItems().flatMap((item) =>
+            moved.has(item.id) ? variantName(item) : [],
+          );
+          refuseEdits(names.map((name) => `The categories of ${name} have changed.`));
           throw error;
         } finally {
           draw();
@@ -223,19 +229,23 @@ export class ProductSelection {
 }
 
 /**
- * Refuse to overwrite a price or extra categories that have been edited since `items` were read.
+ * Refuse to overwrite a price that has been edited since `items` were read.
  *
  * @param query the search that found the items, if any; it takes fewer requests than their ids
  */
 async function checkUnedited(items, changes, query) {
-  const isAtRisk = ({ price, extra_categories } = {}) => price !== undefined || extra_categories;
-  const checked = items.filter(({ id }) => isAtRisk(changes.get(id)));
+  const checked = items.filter(({ id }) => changes.get(id)?.price !== undefined);
   const found = query ? await findAllItems(query) : new Map();
   const rest = await getItems(checked.map(({ id }) => id).filter((id) => !found.has(id)));
   const edits = checked.flatMap((item) => {
     const current = found.get(item.id) ?? rest.get(item.id) ?? item;
     return describeEdit(item, current, changes.get(item.id)) ?? [];
   });
+  refuseEdits(edits);
+}
+
+/** Throw a conflict with some descriptions of other people's edits, unless there are none. */
+function refuseEdits(edits) {
   if (edits.length === 0) return;
   const more = edits.length - NAMED_EDITS_MAX;
   if (more > 0) edits.splice(NAMED_EDITS_MAX, more, `Not listed: ${plural(more, "more change")}.`);
@@ -249,13 +259,8 @@ async function checkUnedited(items, changes, query) {
  */
 function describeEdit(shown, current, change) {
   const price = regularPrice(current);
-  if (change.price !== undefined && price !== regularPrice(shown) && price !== change.price)
-    return `The price of ${variantName(shown)} has changed to ${formatMoney(price)}.`;
-  const hasCategoriesOf = ({ extra_categories = [] }) =>
-    isSame(extra_categories, current.extra_categories ?? []);
-  if (change.extra_categories && !hasCategoriesOf(shown) && !hasCategoriesOf(change))
-    return `The categories of ${variantName(shown)} have changed.`;
-  return null;
+  if (price === regularPrice(shown) || price === change.price) return null;
+  return `The price of ${variantName(shown)} has changed to ${formatMoney(price)}.`;
 }
 
 /** Find the variants of the selected products that are not selected, such as on another page. */

@@ -93,7 +93,13 @@ export function moveDialog(getItems, { from, promotions, withCodes }) {
     update() {
       setText(warning, describeEffects(promotions, moves()).join("\n"));
     },
-    edit: () => ({ changes: getItems().map((item) => [item.id, changesOf(item)]) }),
+    edit: () => ({
+      changes: getItems().map((item) => [item.id, changesOf(item)]),
+      expected: getItems().map(({ id, category = null, extra_categories = null }) => [
+        id,
+        { category, extra_categories },
+      ]),
+    }),
     afterEdit: () => redirectEmptiedCategories(moves(), target()),
     outcome: "moved",
   };

@@ -10,7 +10,6 @@ import { TextFieldSettings } from "../personal_text/text_field_settings.js";
 import { reportEdit } from "../widgets/fields.js";
 import { CategoriesField } from "./categories_field.js";
 import { DescriptionField } from "./description_field.js";
-import { OverwriteCheck } from "./overwrite_check.js";
 import { PicturesField } from "./pictures_field.js";
 
 const EMPTY = formValues({});
@@ -21,7 +20,6 @@ export class SharedFields {
   shown = {};
   /** Whether the stored variants have the same pictures, but not the same main one. */
   hasMainPictures = false;
-  overwrites = new OverwriteCheck();
 
   constructor(shop) {
     this.title = new ItemField("title", "Title", { check: "name" });
@@ -95,7 +93,6 @@ export class SharedFields {
       const isDefault = set.length === 0 || (isMixed && field instanceof ItemSwitch);
       this.shown[name] = isDefault ? EMPTY[name] : common || set[0];
       field.showValue(this.shown[name]);
-      this.overwrites.track(field, this.shown[name]);
       this.notes.get(field).show(isMixed, all.length);
       if (field !== this.pictures) continue;
       this.hasMainPictures = differs && !conflict;

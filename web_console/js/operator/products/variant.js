@@ -22,9 +22,9 @@ import {
 } from "../items/item_values.js";
 import { areValid } from "../widgets/fields.js";
 import { NetContentField } from "./net_content_field.js";
-import { OverwriteCheck } from "./overwrite_check.js";
 import { CancelSaleField, describeOwnSale } from "./own_sale.js";
 import { PicturesField } from "./pictures_field.js";
+import { describeConflict, SeenValues } from "./seen_values.js";
 import { SkuField } from "./sku_field.js";
 
 let lastId = 0;
@@ -34,7 +34,7 @@ export class Variant {
   isRemoved = false; // Whether saving will remove it.
   mainPicture = null; // The picture that has been chosen to come first.
   hasEarlierStock = false; // Whether its stock dates from before a new option, and is unconfirmed.
-  overwrites = new OverwriteCheck();
+  seen = new SeenValues();
   #optionFields = new Map(); // By column.
   #pictures = null;
   #stockAtEdit = null; // The stock when the user began to edit it.
@@ -175,10 +175,7 @@ export class Variant {
     values.name = nameFor(this.item, values.title, named);
     if (this.isNew) this.sku.follow(values.title, options);
     for (const field of this.#fields) field.showValue(values[field.name]);
-    const saved = formValues(this.item);
-    // The stock is sent as a difference, so it overwrites nothing.
-    for (const field of this.#fields)
-      if (field !== this.stock) this.overwrites.track(field, saved[field.name]);
+    this.seen.follow(this.item, this.#editedNames);
     this.sku.element.hidden = !this.isNew;
     this.group.element.hidden = this.isNew;
     this.stock.element.hidden = !values.track_stock;
@@ -198,6 +195,27 @@ export class Variant {
       describeWaiting(this.item, this.product.awaited.get(this.item.id)?.units),
     ];
     setText(this.stock.hint, hints.filter(Boolean).join(" "));
+  }
+
+  /** The names of the fields that no longer show its stored values. */
+  get #editedNames() {
+    const { shared, options } = this.product;
+    const fields = [...this.#fields, ...shared.fields].filter(({ touched }) => touched);
+    const hasOptions = [options, ...this.#optionFields.values()].some(({ touched }) => touched);
+    return [
+      ...fields.map(({ name }) => name),
+      ...(hasOptions ? ["options"] : []),
+      ...(this.mainPicture ? ["pictures"] : []),
+    ];
+  }
+
+  /** Show a field's new stored value, if the variant has that field. Return whether it has. */
+  showConflict(name) {
+    const [option] = this.product.options.columns.map((column) => this.optionField(column));
+    const field = name === "options" ? option : this.#fields.find((each) => each.name === name);
+    field?.showError(describeConflict(name, formValues(this.item)[name]));
+    this.seen.accept(name);
+    return Boolean(field);
   }
 
   get #changesStock() {
