@@ -4,6 +4,7 @@ Read in this order::
 
     deletion.py          deletes an account, and the personal data in its orders
     typed_references.py  erases the payment references that can name a customer
+    personal_data.py     marks each stored text column as personal or kept, for tests
     guest_orders.py      moves a guest's orders to a new account
     email_change.py      gives an account's new email address to its open orders
     email_rules.py       applies that change to one order
