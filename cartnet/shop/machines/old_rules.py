@@ -250,3 +250,6 @@ SUCCESSION: Final = Capability(versions.V15)
 
 RECORDED_PERCENTAGES: Final = Capability(versions.V16)
 """An order records the percentage that staff took off, so that its copies know it."""
+
+ERASED_UNMATCHED_REFERENCES: Final = Capability(versions.V16)
+"""Resolving an unmatched payment erases its reference, which may name the payer."""

@@ -19,7 +19,8 @@ class UnmatchedPaymentRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar reason: ``wrong_amount``, ``already_paid`` or ``unknown_order``.
     :ivar status: ``due``, ``disputed`` or ``resolved``. A resolved payment keeps its
-        row, so that nothing changes if the payment is reported again later.
+        row, so that nothing changes if the payment is reported again later. Its
+        ``reference`` is then only a fingerprint, unless it is Stripe's.
     """
 
     order_id: str

@@ -15,8 +15,9 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.orders.erased_references import fingerprint
 from cartnet.shop.payments.commands import (
     DisputeUnmatchedPayment,
     RecordUnmatchedPayment,
@@ -31,9 +32,19 @@ UNMATCHED_PAYMENTS_LISTED_MAX: Final = 200
 UNKNOWN: Final = CommandRejected("not_found", "There is no such unmatched payment.")
 
 
+def _find(tables: Tables, order: str, reference: str) -> UnmatchedPaymentRow | None:
+    """Return an unmatched payment, even if its reference has been erased."""
+    payment = tables.get(UnmatchedPaymentRow, (order, reference))
+    if payment is None and old_rules.ERASED_UNMATCHED_REFERENCES.is_available(
+        group.version(tables)
+    ):
+        return tables.get(UnmatchedPaymentRow, (order, fingerprint(order, reference)))
+    return payment
+
+
 def record(tables: Tables, now: int, command: RecordUnmatchedPayment) -> NoResult:
     """Record a new unmatched payment as due for a refund, and tell the owner."""
-    if tables.get(UnmatchedPaymentRow, (command.order, command.reference)) is None:
+    if _find(tables, command.order, command.reference) is None:
         tables.add(
             UnmatchedPaymentRow(
                 command.order,
@@ -60,12 +71,25 @@ def record(tables: Tables, now: int, command: RecordUnmatchedPayment) -> NoResul
 def resolve(
     tables: Tables, command: ResolveUnmatchedPayment
 ) -> NoResult | CommandRejected:
-    """Record that an unmatched payment no longer has to be refunded."""
-    payment = tables.get(UnmatchedPaymentRow, (command.order, command.reference))
+    """Record that an unmatched payment no longer has to be refunded.
+
+    A fingerprint replaces any reference but Stripe's, because a transfer's text can
+    name the payer. Erasing a customer could not do that: the order may be unknown.
+    """
+    payment = _find(tables, command.order, command.reference)
     if payment is None:
         return UNKNOWN
-    if payment.status != "resolved":
-        tables.put(replace(payment, status="resolved"))
+    if payment.status == "resolved":
+        return NoResult()
+    resolved = replace(payment, status="resolved")
+    # An older release would list the payment again if it were reported again.
+    if payment.provider is None and old_rules.ERASED_UNMATCHED_REFERENCES.is_available(
+        group.writers_version(tables)
+    ):
+        tables.remove(payment)
+        erased = fingerprint(payment.order_id, payment.reference)
+        resolved = replace(resolved, reference=erased)
+    tables.put(resolved)
     return NoResult()
 
 

@@ -18,6 +18,7 @@ from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.tables import RestockRow
+from cartnet.shop.orders.erased_references import fingerprint, is_erased
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
 from cartnet.shop.orders.links import kind_of_entry
 from cartnet.shop.orders.results import HELD, NOTED, RELEASED, SWAPPED, decode_entry
@@ -220,18 +221,23 @@ class _Comparison:
             yield f'note "{event.note}"'
 
     def _find_unmatched_payment_losses(self) -> Iterator[Loss]:
-        key = "order_id", "reference"
-        new = set(self._added(UnmatchedPaymentRow, *key, group=INVENTORY))
-        for row in self._added(UnmatchedPaymentRow, *key, "status", group=INVENTORY):
+        old_rows = read_rows(self._old, UnmatchedPaymentRow, INVENTORY)
+        known = {_identify_payment(row): row for row in old_rows}
+        for row in read_rows(self._new, UnmatchedPaymentRow, INVENTORY):
+            old = known.get(_identify_payment(row))
+            if old is not None and old.status == row.status:
+                continue
+            # Resolving a payment erases its reference, but the old row may have it.
+            reference = (old if old and is_erased(row.reference) else row).reference
             decimals = self._decimals.get(row.currency, iso_decimals(row.currency))
             amount = Currency(row.currency, decimals).format(row.amount)
-            text = f"that matched no order, reference {row.reference}, {amount}"
+            text = f"that matched no order, reference {reference}, {amount}"
             text += f", for {self._name(row.order_id)}"
             number = self._numbers.get(row.order_id)
-            if row in new:
+            if old is None:
                 yield Loss("payment", text, row.received_at, number)
             # A copy may only have missed that the payment was resolved.
-            if row.status != "due" or not (row in new or self._is_copy):
+            if row.status != "due" or not (old is None or self._is_copy):
                 yield Loss(f"{row.status} payment", text, None, number)
 
     def _find_stock_losses(self) -> Iterator[Loss]:
@@ -288,6 +294,13 @@ def _describe_swaps(
             yield f"{units.quantity} x {units.item} for {units.to}"
         if row.swap in begun_in_backup:
             yield "in progress: the restore may finish it"
+
+
+def _identify_payment(row: UnmatchedPaymentRow) -> tuple[str, str]:
+    """Return a key that stays the same when a payment's reference is erased."""
+    if is_erased(row.reference):
+        return row.order_id, row.reference
+    return row.order_id, fingerprint(row.order_id, row.reference)
 
 
 def _count_supplied_units(backup: BackupReader) -> dict[str, int | None]:

@@ -2,8 +2,10 @@
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.shop import ShopConfig, Terms
+from cartnet.shop.payments.tables import UnmatchedPaymentRow
 from tests.shop.market import Market
 
 
@@ -92,6 +94,21 @@ def test_a_resolved_payment_stays_resolved(shop):
     assert unmatched(shop) == []
     with pytest.raises(ApiError, match="no such unmatched payment"):
         shop.ask("resolve_unmatched_payment", shop.operator, order="x", reference="a")
+
+
+@pytest.mark.parametrize(
+    ("version", "is_kept"), [(versions.V15, True), (versions.V16, False)]
+)
+def test_resolving_a_payment_erases_its_typed_reference(version, is_kept):
+    shop = Market(version=version)
+    payment = {"order": "nonsense", "reference": "Ada Lovelace"}
+    for _ in range(2):
+        confirm(shop, "nonsense", 5, "Ada Lovelace")
+        shop.ask("resolve_unmatched_payment", shop.operator, **payment)
+
+    [row] = shop.groups["it"].query(lambda t: t.select(UnmatchedPaymentRow, "TRUE"))
+    assert (row.status, "Ada" in row.reference) == ("resolved", is_kept)
+    shop.stop()
 
 
 def test_customers_can_neither_add_nor_see_payments(shop):
