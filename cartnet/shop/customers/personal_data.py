@@ -23,6 +23,7 @@ class PERSONAL(Enum):
     MAILING = "mailing the notice to the owner, or dropping it if nobody gets mail"
     MAIL_EXPIRY = "the expiry of the record of a mail, after at most 30 days"
     RESOLUTION = "staff marking the unmatched payment as refunded"
+    STAFF_REMOVAL = "removing the account from the staff"
     CODE_REMOVAL = "removing the discount code, or restocking the whole order"
     WITHDRAWAL_EXPIRY = "the expiry of the withdrawal, three years after it is resolved"
     INVOICE_EXPIRY = "the end of invoice_years, because the law requires the invoice"
@@ -89,10 +90,8 @@ _CUSTOMERS: Final = {
     **_personal("sessions", "session username", PERSONAL.SESSION),
     **_table("carts", "pending", username=PERSONAL.SESSION),
     **_table("cart_lines", "item", username=PERSONAL.SESSION, texts=_ERASED),
-    **_table("remembered_keys", "call"),
-    **_personal(
-        "remembered_keys", "username key arguments refusal", PERSONAL.KEY_EXPIRY
-    ),
+    **_table("remembered_keys", "call", arguments=_ERASED),
+    **_personal("remembered_keys", "username key refusal", PERSONAL.KEY_EXPIRY),
     # These hashes make an erasure last, through a restore or a late call.
     **_table("revocations", "subject"),
     **_table("alias_fences", "alias"),
@@ -141,7 +140,7 @@ _ORDERS: Final = {
     ),
     **_personal("order_swaps", "note texts old_texts", _PENDING),
     **_table("order_marks", "withdrawal announced"),
-    **_table("order_steps", "action", by=_PENDING),
+    **_table("order_steps", "action by"),
     # The ids that Stripe and outside providers give stay in these two, and in notes.
     **_table("order_lookups", term=_ERASED),
     **_table("payments", "provider matched_by", reference=_ERASED),
@@ -241,7 +240,7 @@ _CATALOGUE: Final = {
 _SHOP: Final = {
     **_table("machine", "group_id rehearsal predecessor"),
     **_table("shards", "name addresses state group_id"),
-    **_table("staff", "username rights"),
+    **_table("staff", "rights", username=PERSONAL.STAFF_REMOVAL),
     **_table("tokens", "session name rights app_key salt scope refusals ignored title"),
     **_table("settings", "settings"),
     **_table("pages", "slug title text"),
