@@ -113,3 +113,6 @@ ORDER_STATE: Final = Capability(V16)
 
 EXPECTED_VALUES: Final = Capability(V16)
 """``change_items`` and ``correct_order`` take the argument ``expected``."""
+
+ERASING_AGAIN: Final = Capability(V16)
+"""A shard can erase an order a second time. An older one would lose its country."""

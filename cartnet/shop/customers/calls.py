@@ -138,8 +138,9 @@ ERASE_ORDER: Final = Call(
     "erase_order",
     OrderDataArgs,
     "staff",
-    "Anonymise one order of a guest, such as one without an email address. The call"
-    " fails with `conflict` if the order is in progress, or belongs to an account",
+    "Anonymise one order of a guest, such as one without an email address. If it"
+    " is already anonymised, remove any notes and payment reference added since. The"
+    " call fails with `conflict` if the order is in progress, or belongs to an account",
     ErasedOrders,
     http="POST /orders/{id=order}/erase",
     errors=("not_found", "conflict"),

@@ -209,6 +209,7 @@ def anonymise(tables: Tables, now: int, orders: Sequence[OrderRow]) -> None:
     if orders and old_rules.HASHED_KEY_ARGUMENTS.is_available(version):
         _anonymise_keys(tables, orders)
     keeps_place = old_rules.ANONYMISED_COUNTRY.is_available(version)
+    can_repeat = old_rules.REPEATED_ERASURE.is_available(version)
     # An older release would take a repeated payment for a second one.
     writers = group.writers_version(tables)
     erases_references = old_rules.ERASED_REFERENCES.is_available(writers)
@@ -216,6 +217,8 @@ def anonymise(tables: Tables, now: int, orders: Sequence[OrderRow]) -> None:
         revocations.record(tables, "order", order.order_id, order.placed_at or 0, now)
         clients.forget(tables, order.log_index)
         country, region = contacts.decode_place(order.contact if keeps_place else None)
+        if order.username == GUEST_PREFIX and can_repeat:
+            country, region = order.country, order.region
         anonymised = replace(
             order,
             username=GUEST_PREFIX,

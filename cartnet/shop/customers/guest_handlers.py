@@ -2,7 +2,8 @@
 
 from functools import partial
 
-from cartnet.replication.objects.group import time_at
+from cartnet.base import versions
+from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.request_context import RequestContext
@@ -52,7 +53,7 @@ class GuestHandlers:
         now = self._dispatcher.store.now()
 
         def query(tables: Tables) -> OpenOrders:
-            ids = guest_data.open_ids(tables, time_at(tables, now), found)
+            ids = guest_data.open_ids(tables, group.time_at(tables, now), found)
             return OpenOrders(tuple(ids[:OPEN_ORDERS_LISTED_MAX]), aliases)
 
         return await self._dispatcher.read_linearizable(context, query)
@@ -70,12 +71,19 @@ class GuestHandlers:
         # The command has no effect if the order has changed since it was read.
         while order := await self._dispatcher.read_linearizable(context, query):
             if order.username == GUEST_PREFIX:
+                await self._erase_again(order, context)
                 return ErasedOrders(0)
             if not is_guest(order.username):
                 guest_data.HAS_ACCOUNT.raise_()
             if await self._anonymise(order, context):
                 return ErasedOrders(1)
         return UNKNOWN.raise_()
+
+    async def _erase_again(self, order: OrderRow, context: RequestContext) -> None:
+        """Erase what an erased order has gained since, such as a late transfer."""
+        version = await self._dispatcher.read_linearizable(context, group.version)
+        if versions.ERASING_AGAIN.is_available(version):
+            await self._anonymise(order, context)
 
     async def _anonymise(self, order: OrderRow, context: RequestContext) -> int:
         command = EraseGuestOrder(order.order_id, contacts.digest(order.contact))

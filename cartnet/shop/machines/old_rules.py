@@ -253,3 +253,6 @@ RECORDED_PERCENTAGES: Final = Capability(versions.V16)
 
 ERASED_UNMATCHED_REFERENCES: Final = Capability(versions.V16)
 """Resolving an unmatched payment erases its reference, which may name the payer."""
+
+REPEATED_ERASURE: Final = Capability(versions.V16)
+"""An order that is anonymised a second time keeps its country and region."""

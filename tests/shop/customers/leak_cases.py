@@ -119,3 +119,19 @@ class Leaks:
             leaks = find_leaks(shop, others, removals)
             assert not leaks, f"After {days} more days: {leaks}"
         assert set(PERSONAL) - removals == {PERSONAL.NOTHING}
+
+    def test_erasing_an_order_again_removes_what_was_typed_since(self, shop):
+        others = shop.read_all()
+        order = shop.buy(shop.create_guest("s1"))
+        shop.staff("cancel_order", order=order)
+        shop.staff("erase_guest", email=EMAIL)
+        shop.transfer(order, "zqlate")
+        shop.staff("confirm_refund", order=order, internal_note="zqrefundednote")
+        shop.run(3)
+        assert "payments.reference" in find_leaks(shop, others, {PERSONAL.ERASURE})
+
+        shop.staff("erase_order", order=order)
+
+        leaks = find_leaks(shop, others, {PERSONAL.ERASURE})
+        assert not leaks, leaks
+        assert ("orders.country", "DE") in shop.read_all()
