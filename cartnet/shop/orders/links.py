@@ -14,6 +14,8 @@ from cartnet.shop.orders.tables import OrderRow
 
 LinkKind = Literal["copy", "replacement", "exchange", "addition"]
 
+type Linked = OrderRow | Order | StaffEntry
+
 
 class Link[R: (int, str)](NamedTuple):
     """An order's link. A row's names orders by log index, and a response's by id.
@@ -42,12 +44,12 @@ class Link[R: (int, str)](NamedTuple):
 @overload
 def link_of(order: OrderRow) -> Link[int] | None: ...
 @overload
-def link_of(order: Order) -> Link[str] | None: ...
-def link_of(order: OrderRow | Order) -> Link[int] | Link[str] | None:
+def link_of(order: Order | StaffEntry) -> Link[str] | None: ...
+def link_of(order: Linked) -> Link[int] | Link[str] | None:
     """Return an order's link, or None if it was not copied.
 
     A row has no link to an original on another shard. Customers and packers see only
-    the link of an addition.
+    the link of an addition. An entry alone has the link with which its order began.
     """
     if isinstance(order, OrderRow):
         if order.copied_from is None:
@@ -55,6 +57,9 @@ def link_of(order: OrderRow | Order) -> Link[int] | Link[str] | None:
         assert order.staff_entry is not None, "only staff make copies"
         entry = decode_entry(order.staff_entry)
         return _build_link(entry, order.copied_from, order.added_to)
+    if isinstance(order, StaffEntry):
+        original = order.copied_from
+        return None if original is None else _build_link(order, original, None)
     if order.staff_entry is not None and order.staff_entry.copied_from is not None:
         original = order.staff_entry.copied_from
         return _build_link(order.staff_entry, original, order.added_to)
@@ -65,33 +70,28 @@ def link_of(order: OrderRow | Order) -> Link[int] | Link[str] | None:
 def _build_link[R: (int, str)](
     entry: StaffEntry, original: R, first: R | None
 ) -> Link[R]:
-    if first is None and entry.ships_with:
-        first = original
-    return Link(kind_of_entry(entry), original, first, entry.returned)
-
-
-def kind_of_entry(entry: StaffEntry) -> LinkKind:
-    """Return the kind of link that an entry has, if it names an original."""
     if entry.replaces:
-        return "replacement"
+        return Link("replacement", original, first)
     if entry.returned:
-        return "exchange"
-    return "addition" if entry.ships_with else "copy"
+        return Link("exchange", original, first, entry.returned)
+    if entry.ships_with:
+        return Link("addition", original, original if first is None else first)
+    return Link("copy", original, first)
 
 
-def is_dependent(order: OrderRow | Order) -> bool:
+def is_dependent(order: Linked) -> bool:
     """Return whether an order is a replacement, an exchange or an addition."""
     return (link := link_of(order)) is not None and link.is_dependent
 
 
-def is_replacement(order: OrderRow | Order) -> bool:
+def is_replacement(order: Linked) -> bool:
     return (link := link_of(order)) is not None and link.kind == "replacement"
 
 
-def is_exchange(order: OrderRow | Order) -> bool:
+def is_exchange(order: Linked) -> bool:
     return (link := link_of(order)) is not None and link.kind == "exchange"
 
 
-def is_addition(order: OrderRow | Order) -> bool:
+def is_addition(order: Linked) -> bool:
     """Return whether an order is shipped with a first order, even as a replacement."""
     return (link := link_of(order)) is not None and link.first is not None

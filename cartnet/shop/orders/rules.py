@@ -26,7 +26,7 @@ from cartnet.shop.orders import contacts, owners
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.copies import with_additions, with_exchanges, with_successor
 from cartnet.shop.orders.due_dates import with_due_date
-from cartnet.shop.orders.links import kind_of_entry
+from cartnet.shop.orders.links import is_addition
 from cartnet.shop.orders.responses import to_response as to_response
 from cartnet.shop.orders.results import Order, Orders, StaffEntry, decode_entry
 from cartnet.shop.orders.tables import (
@@ -353,7 +353,7 @@ def place(
         elif entry.paid_by:
             reference, payment_seconds = entry.reference or entry.paid_by, 0
         elif payment_seconds and (
-            kind_of_entry(entry) == "addition"
+            is_addition(entry)
             or old_rules.STAFF_PAYMENT_TIME.is_available(group.version(tables))
         ):
             payment_seconds = max(payment_seconds, _STAFF_PAYMENT_SECONDS)

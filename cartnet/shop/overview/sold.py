@@ -1,6 +1,6 @@
 """Decides which orders count for the best sellers and for exports of sales."""
 
-from cartnet.shop.orders.links import kind_of_entry
+from cartnet.shop.orders.links import is_exchange
 from cartnet.shop.orders.results import Order, StaffEntry
 
 
@@ -29,5 +29,5 @@ def counts_as_sold(
     """
     if status != "placed" or is_test:
         return False
-    is_exchange = entry is not None and kind_of_entry(entry) == "exchange"
-    return has_payment or not (has_payment_method or is_exchange)
+    is_free = entry is not None and is_exchange(entry)
+    return has_payment or not (has_payment_method or is_free)

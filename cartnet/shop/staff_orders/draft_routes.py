@@ -16,7 +16,7 @@ from cartnet.shop.discounts.calls import LIST_DISCOUNTS
 from cartnet.shop.orders.calls import FIND_ORDERS, GET_ORDER, FindOrders
 from cartnet.shop.orders.contacts import fold_email
 from cartnet.shop.orders.fulfilment import PENDING
-from cartnet.shop.orders.links import is_addition
+from cartnet.shop.orders.links import is_addition, link_of
 from cartnet.shop.orders.owners import has_account
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.shard_ids import ShardIds
@@ -81,8 +81,8 @@ class DraftRoutes:
             drafter.state_percentage(draft.arguments)
         elif args.add_to is not None:
             first = await self._get_original(context, args.add_to)
-            if first.added_to is not None:
-                first = await self._get_original(context, first.added_to)
+            if (link := link_of(first)) and link.first:
+                first = await self._get_original(context, link.first)
             terms = await self._load_terms(context, args.lines or ())
             draft = draft_addition(first, terms, args)
         else:
@@ -137,9 +137,10 @@ class DraftRoutes:
 
         This foresees what :mod:`cartnet.shop.staff_orders.adoption` will decide.
         """
-        if original.stage != "cancelled" or original.added_to is None:
+        link = link_of(original)
+        if original.stage != "cancelled" or link is None or link.first is None:
             return None
-        candidates = deque([original.added_to])
+        candidates = deque([link.first])
         while candidates:
             first = await self._get_order(context, candidates.popleft())
             has_room = len(first.additions) < ADDITIONS_MAX and not is_addition(first)

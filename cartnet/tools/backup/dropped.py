@@ -20,7 +20,7 @@ from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.tables import RestockRow
 from cartnet.shop.orders.erased_references import fingerprint, is_erased
 from cartnet.shop.orders.events import FIRST_EVENT_KINDS
-from cartnet.shop.orders.links import kind_of_entry
+from cartnet.shop.orders.links import link_of
 from cartnet.shop.orders.results import HELD, NOTED, RELEASED, SWAPPED, decode_entry
 from cartnet.shop.orders.swap_history.reads import decode_swaps
 from cartnet.shop.orders.swap_history.tables import OrderSwapRow
@@ -184,19 +184,20 @@ class _Comparison:
         if order.staff_entry is None:
             return
         entry = decode_entry(order.staff_entry)
-        original, link = entry.copied_from or "", kind_of_entry(entry)
+        link = link_of(entry)
         if entry.paid_by:
             text = f"of {name}, {total}, {entry.paid_by}"
-            if link == "replacement":  # The original may hold this same payment again.
-                text += f"; enter it by copying order {original}"
-                text += f" (number {self._numbers.get(original) or '-'})"
+            if link and link.kind == "replacement":
+                # The original may hold this same payment again.
+                text += f"; enter it by copying order {link.original}"
+                text += f" (number {self._numbers.get(link.original) or '-'})"
             yield "payment", text
         if entry.handed_over:
             yield "shipment", f"of {name}, handed over"
-        if link == "exchange":
-            units = describe_lines(entry.returned)
-            text = f"of {units} from {self._name(original)}, by {name}"
-            restocked = _describe_restock(entry.restocked_units, entry.returned)
+        if link and link.kind == "exchange":
+            units = describe_lines(link.returned)
+            text = f"of {units} from {self._name(link.original)}, by {name}"
+            restocked = _describe_restock(entry.restocked_units, link.returned)
             yield "exchange", f"{text}, {restocked}" if restocked else text
 
     def _describe_event(self, order: OrderRow, event: OrderEventRow) -> Iterator[str]:

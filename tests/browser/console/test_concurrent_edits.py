@@ -99,6 +99,7 @@ def test_a_lost_response_is_not_blamed_on_a_colleague(
 def test_a_corrected_address_is_neither_undone_nor_missed(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
+    browsers.allow_error("409")
     order = place_order(shop)
     street, city, phone, shipping = (
         start(open_order(browsers, shop, order), button, texts)
@@ -113,8 +114,8 @@ def test_a_corrected_address_is_neither_undone_nor_missed(
     confirm(dialog(street.page, "Correct order"), "Save")
 
     submit_in_vain(city, "Save", "Am Wall 2")
-    expect(field(city, "Street address")).to_have_value("Am Wall 2")
-    confirm(city, "Save")
+    expect(field(city, "Street address").first).to_have_value("Am Wall 2")
+    confirm(dialog(city.page, "Correct order"), "Save")
     submit_in_vain(shipping, "Mark as shipped", "has another address now")
     confirm(dialog(phone.page, "Correct order"), "Save")
     corrected = {**ADDRESS, "line1": "Am Wall 2", "city": "Kiel"}
@@ -216,6 +217,7 @@ def test_one_transfer_is_not_listed_twice_unnoticed(
 def test_a_recount_does_not_undo_a_sale_unnoticed(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
+    browsers.allow_error("409")
     item = shop.put_item(shop.unique_name("SOAP"), "Soap", stock=2)
     page = open_page(browsers, shop, "new-order", 360)
     page.get_by_label("Add a product").first.fill(item)
@@ -238,6 +240,7 @@ def test_a_recount_does_not_undo_a_sale_unnoticed(
 def test_the_product_form_shows_the_values_that_it_would_replace(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
+    browsers.allow_error("409")
     item = shop.put_item(shop.unique_name("CUP"), "Cup", description="Blue.")
     first, second = (open_page(browsers, shop, f"items/{item}", 360) for _ in range(2))
     theirs = f"Tall. https://example.com/{'a' * 60}"
@@ -274,6 +277,7 @@ def just_before_saving(page: Page, change: Callable[[], object]) -> None:
 def test_the_product_form_misses_no_change_of_the_same_moment(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
+    browsers.allow_error("409")
     item = shop.put_item(shop.unique_name("JUG"), "Jug")
     page = open_page(browsers, shop, f"items/{item}")
     field(page, "Brand").fill("Ours")
@@ -290,13 +294,16 @@ def test_the_product_form_misses_no_change_of_the_same_moment(
 def test_a_move_misses_no_change_of_the_same_moment(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
+    browsers.allow_error("409")
     name = shop.unique_name("Kettle")
     item = shop.put_item(name, name, category="Kitchen")
     search = {"text": name}
     eventually(lambda: shop.operator.call("find_items", search)["items"], "it is found")
     page = open_page(browsers, shop, "items")
     page.get_by_role("checkbox", name=name).check()
-    modal = start(page, "Move …", {"New category": "Garden"})
+    click(page, "More for the selected items")
+    modal = start(page, "Move …", {})
+    field(modal, "New category").fill("Garden")
     theirs = {"item": item, "category": "Sale"}
     just_before_saving(page, lambda: shop.operator.call("change_item", theirs))
 
@@ -305,6 +312,8 @@ def test_a_move_misses_no_change_of_the_same_moment(
 
 
 def test_a_colleagues_arrangement_is_kept(browsers: Browsers, shop: ShopHelper) -> None:
+    browsers.allow_error("409")
+
     def listed() -> list[str]:
         items = shop.operator.call("find_items", {"sort": "featured"})["items"]
         return [each["id"] for each in items if each.get("position")]
