@@ -21,7 +21,7 @@ from tests.released import FROZEN, FROZEN_RELEASE, source
 
 pytestmark = pytest.mark.standard
 
-CONDITIONS = ("expected_refunds", "expected_version", "if_absent")
+CONDITIONS = ("expected", "expected_refunds", "expected_version", "if_absent")
 
 
 def omits_default(argument):

@@ -31,6 +31,7 @@ NEWER_CALLS = {
     "discounts/rules.py": 4,
     "discounts/selection.py": 1,
     "machines/content_versions.py": 1,
+    "machines/preconditions.py": 1,
     "notifications/confirmations.py": 4,
     "orders/app_holds.py": 1,
     "orders/copies.py": 1,

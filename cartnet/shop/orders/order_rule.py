@@ -2,7 +2,8 @@
 
 from collections.abc import Callable
 from enum import Enum, auto
-from typing import Any, Final, get_type_hints
+from functools import wraps
+from typing import Any, Final
 
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.machine import CommandResult
@@ -58,6 +59,7 @@ def order_rule(
     """
 
     def decorate(change: Change) -> Rule:
+        @wraps(change)  # The state machine reads the annotation of `command`.
         def rule(
             tables: Tables, index: int, now: int, command: Any
         ) -> CommandResult | None:
@@ -80,8 +82,6 @@ def order_rule(
                 return result
             return invoicing.write_due(tables, index, now, order, result or NoResult())
 
-        # The state machine finds a rule's commands in this annotation.
-        rule.__annotations__ = {"command": get_type_hints(change)["command"]}
         return rule
 
     return decorate

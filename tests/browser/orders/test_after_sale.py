@@ -417,6 +417,20 @@ def test_erasing_a_counter_sale_points_to_its_exchange(visit, shop):
     expect(modal.get_by_role("link", name=f"order {free['number']}")).to_be_visible()
 
 
+def test_a_note_on_an_erased_order_can_be_erased_too(visit, shop):
+    order = sell_at_counter(shop)
+    shop.operator.call("erase_order", {"order": order["id"]})
+    note = {"order": order["id"], "internal_note": "Ada rang"}
+    shop.operator.call("note_order", note)
+    page = visit(order)
+    expect(page.get_by_text("Ada rang").first).to_be_visible()
+
+    page.get_by_role("button", name="Erase again").click()
+    confirm(dialog(page, "again?"), "Erase again")
+
+    expect(page.get_by_text("Ada rang")).to_have_count(0)
+
+
 def test_a_doubtful_late_transfer_is_not_shown_as_a_refund(browsers, visit, shop, smtp):
     call, original = shop.operator.call, place(shop)
     call("cancel_order", {"order": original["id"]})

@@ -3,6 +3,7 @@
 
 import { GUEST_PREFIX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
+import { h } from "../../lib/dom.js";
 import { toast } from "../../lib/toast.js";
 import { warningNotice } from "../widgets/error_notice.js";
 import { openFormDialog } from "../widgets/form_dialog.js";
@@ -13,7 +14,7 @@ import { copiesNotice } from "./order_copies.js";
 import { isGuest, orderName } from "./order_labels.js";
 
 /**
- * Create the buttons, or none if the data is gone or belongs to a buyer's or an account's page.
+ * Create the buttons, or none if the data belongs to a buyer's or an account's page.
  *
  * @param {Api.Order} order
  * @param {{ hasPermission(name: string): boolean }} account
@@ -24,9 +25,9 @@ export function orderDataButtons(order, account, onErased) {
   const hasData =
     contact || changes?.some((each) => each.internal_note) || lines.some((line) => line.texts);
   const isAllowed = account.hasPermission("customers") && account.hasPermission("orders");
-  if (!hasData || !isAllowed || contact?.email || !isGuest(user) || user === GUEST_PREFIX)
-    return [];
   const [path, name] = [`/orders/${encodeURIComponent(id)}`, orderName(order)];
+  if (isAllowed && user === GUEST_PREFIX) return [eraseAgainButton(path, name, onErased)];
+  if (!hasData || !isAllowed || contact?.email || !isGuest(user)) return [];
   const download = () =>
     openFormDialog({
       title: `Download the data of order ${name}?`,
@@ -57,6 +58,25 @@ export function orderDataButtons(order, account, onErased) {
       },
     });
   return buttonPair(download, erase);
+}
+
+/** @param {string} path @param {string} name @param {() => void} onErased */
+function eraseAgainButton(path, name, onErased) {
+  const onclick = () =>
+    openFormDialog({
+      title: `Erase order ${name} again?`,
+      description:
+        "This removes any notes and typed payment reference that the order has gained since its " +
+        "customer's data was erased. It cannot be undone.",
+      confirmLabel: "Erase again",
+      danger: true,
+      send: () => api("POST", `${path}/erase`, { body: {} }).catch(nameOpenOrders),
+      done: () => {
+        toast(`Order ${name} was erased again.`);
+        onErased();
+      },
+    });
+  return h("button", { type: "button", class: "button small quiet", onclick }, "Erase again …");
 }
 
 /** Point to an order's original and copies, which no search finds if the buyer gave no name. */
