@@ -208,8 +208,9 @@ class DraftArgs(Arguments, frozen=True):
     :ivar todays_prices: Makes a plain copy that has none of the original's prices and
         discounts.
     :ivar lines: Without them, a copy has the original's, and any other draft has none.
-    :ivar address: It may be incomplete. For a handover or a pickup, a complete one also
-        becomes the ``billing_address``, unless the draft has one.
+    :ivar address: Replaces the draft's, even if it is incomplete. For a handover or a
+        pickup, a complete one also becomes the ``billing_address``, unless the draft
+        has one.
     """
 
     copy: OrderId | None = None

@@ -22,17 +22,23 @@ def trust_in(order: Order) -> int:
 
 
 def list_address_sets(orders: Sequence[Order]) -> tuple[AddressSet, ...]:
-    """Return the distinct addresses of the most trusted orders, latest first."""
-    sets = (_addresses_of(order) for order in _most_trusted(orders))
-    return tuple(dict.fromkeys(each for each in sets if each.address))[
-        :ADDRESS_SETS_MAX
+    """Return the distinct addresses of the most trusted orders, latest first.
+
+    A handover or a pickup may have only a billing address. Those come last, because no
+    parcel is known to have gone there.
+    """
+    trusted = _most_trusted(orders)
+    sets = [
+        AddressSet(each.address, each.billing_address, each.vat_id)
+        for each in trusted
+        if each.address
     ]
-
-
-def _addresses_of(order: Order) -> AddressSet:
-    if order.address is None:  # A handover or a pickup may have a billing address.
-        return AddressSet(order.billing_address, None, order.vat_id)
-    return AddressSet(order.address, order.billing_address, order.vat_id)
+    sets += [
+        AddressSet(each.billing_address, None, each.vat_id)
+        for each in trusted
+        if each.billing_address and not each.address
+    ]
+    return tuple(dict.fromkeys(sets))[:ADDRESS_SETS_MAX]
 
 
 def draft_customer(orders: Sequence[Order], email: str | None) -> dict[str, Any]:

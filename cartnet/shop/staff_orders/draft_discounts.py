@@ -24,33 +24,38 @@ class CarriedDiscount(NamedTuple):
 
         A percentage follows the lines. A fixed amount stays the same, but never exceeds
         their price. Neither applies to an item that the original's discount did not.
+        Amounts that staff gave to single lines stay on those lines.
         """
         kept = {item: values[item] for item in self.values if item in values}
         if kept == self.values:
             return dict(self.shares)
-        whole = sum(kept.values())
-        if self.percent is None:
-            return _spread(min(sum(self.shares.values()), whole), kept)
-        return _spread(percent_of(whole, self.percent), kept)
+        whole, amount = sum(kept.values()), sum(self.shares.values())
+        if self.percent is not None:
+            return _spread(percent_of(whole, self.percent), kept)
+        if self._is_in_proportion():
+            return _spread(min(amount, whole), kept)
+        return {item: min(self.shares[item], value) for item, value in kept.items()}
+
+    def _is_in_proportion(self) -> bool:
+        """Return whether the shares are one amount's, apart from any rounding."""
+        even = _spread(sum(self.shares.values()), self.values)
+        return all(abs(even[item] - self.shares[item]) <= 1 for item in even)
 
 
-def find_discount(original: Order, code_percent: str | None) -> CarriedDiscount:
+def find_discount(original: Order, percent: str | None) -> CarriedDiscount:
     """Return an order's discount. It is fixed unless a percentage explains it exactly.
 
-    :param code_percent: The percentage that the order's code has today, if any.
+    :param percent: The percentage that it may be, if there is any.
     """
     values = {line.item: (line.price or 0) * line.quantity for line in original.lines}
     shares = {line.item: line.discount for line in original.lines}
     discounted = [item for item, share in shares.items() if share]
-    own_percent = (
-        original.staff_entry.discount_percent if original.staff_entry else None
-    )
-    for percent in filter(None, (own_percent, code_percent)):
+    if percent is not None and discounted:
         # A cheap line may have got no share, although the percentage applied to it.
         for items in values, discounted:
             own = _select(values, items)
             expected = _spread(percent_of(sum(own.values()), percent), own)
-            if discounted and dict.fromkeys(shares, 0) | expected == shares:
+            if dict.fromkeys(shares, 0) | expected == shares:
                 return CarriedDiscount(own, expected, percent)
     return CarriedDiscount(_select(values, discounted), _select(shares, discounted))
 

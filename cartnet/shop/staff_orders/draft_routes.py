@@ -40,6 +40,7 @@ her account, but does not choose it.
 """
 
 _ACCOUNTS_READ_MAX: Final = 10
+_ORIGINALS_READ_MAX: Final = 20
 
 
 class _History(NamedTuple):
@@ -121,14 +122,33 @@ class DraftRoutes:
     ) -> CopyDrafter:
         original = await self._get_original(context, order)
         terms = await self._load_terms(context, chosen.lines or (), original.lines)
-        percent = None
-        if original.discount and original.discount_code:
-            codes = await _send(self._inventory, LIST_DISCOUNTS(), context)
-            percents = {each.code: each.percent for each in codes.discounts}
-            percent = percents.get(original.discount_code)
         first = await self._find_open_parcel(context, original)
-        discount = find_discount(original, percent)
+        discount = find_discount(original, await self._find_percent(context, original))
         return CopyDrafter(original, discount, terms, chosen, first)
+
+    async def _find_percent(self, context: RequestContext, order: Order) -> str | None:
+        """Return the percentage that an order's discount may be, if there is any.
+
+        A copy that has the discount only on its lines got it from its own original.
+        """
+        for _ in range(_ORIGINALS_READ_MAX):
+            if not order.discount:
+                break
+            if order.staff_entry and order.staff_entry.discount_percent:
+                return order.staff_entry.discount_percent
+            if order.discount_code:
+                codes = await _send(self._inventory, LIST_DISCOUNTS(), context)
+                percents = {each.code: each.percent for each in codes.discounts}
+                return percents.get(order.discount_code)
+            if (link := link_of(order)) is None:
+                break
+            try:
+                order = await self._get_order(context, link.original)
+            except ApiError as error:
+                if error.code != "not_found":
+                    raise
+                break
+        return None
 
     async def _find_open_parcel(
         self, context: RequestContext, original: Order

@@ -74,7 +74,9 @@ class CopyDrafter:
             arguments |= self._successor_arguments()
         first = self.first if "replaces" in arguments else None
         # An addition's price was for a share of a parcel, so it suits no other order.
-        if self._keeps_amounts and (first or is_same_parcel):
+        # But a payment can only move to an order with the same total.
+        is_own_price = not is_addition(original) or "paid" in arguments
+        if self._keeps_amounts and (first or (is_same_parcel and is_own_price)):
             terms.set_shipping_price(arguments, original.shipping or 0)
         code = None if chosen.todays_prices else original.discount_code
         if code and not self._keeps_amounts:
@@ -153,7 +155,7 @@ class CopyDrafter:
             place = chosen.address.country.upper(), chosen.address.region or old.region
             is_moved = place != (old.country, old.region)
         return (
-            not (is_addition(self.original) or is_moved or "handed_over" in repeated)
+            not (is_moved or "handed_over" in repeated)
             and units == {line.item: line.quantity for line in whole}
             and chosen.shipping_method in (None, repeated.get("shipping_method"))
         )

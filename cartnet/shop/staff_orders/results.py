@@ -71,7 +71,8 @@ class OrderDraft(OrderCopy, frozen=True, omit_defaults=True):
     :ivar account: An account that owns some of the customer's orders. The ``arguments``
         name it only if it owns all of them, and has the customer's email address.
     :ivar addresses: Up to six sets of the customer's addresses, latest first. If any of
-        her orders is paid or shipped, only those count.
+        her orders is paid or shipped, only those count. The billing address of an order
+        without a parcel comes last, as an ``address``.
     """
 
     discount_from: str | None = None

@@ -92,6 +92,22 @@ class Drafts:
         assert discount_of(shop, order, mugs(6)) == 1194
         assert discount_of(shop, order, mugs(6), BOOK) == 1194
 
+    def test_a_percentage_survives_a_copy_that_has_it_on_some_lines(self, shop):
+        shop.staff("put_discount", code="ALL", percent="10")
+        order = shop.buy(units={"mug": 6}, discount_code="ALL")
+        order = enter(
+            shop, shop.staff("get_order_copy", order=order["id"])["arguments"]
+        )
+        larger = draft(shop, copy=order["id"], lines=[mugs(6), BOOK])["arguments"]
+
+        assert discount_of(shop, enter(shop, larger), mugs(1), BOOK) == 199
+
+    def test_a_lines_own_discount_stays_on_its_line(self, shop):
+        lines = [mugs(1, discount=1990), BOOK | {"quantity": 2, "discount": 100}]
+        original = enter(shop, PHONE_ORDER, lines=lines)
+
+        assert discount_of(shop, original, BOOK | {"quantity": 2}) == 100
+
     def test_only_the_originals_items_keep_their_prices(self, shop):
         original = shop.buy(units={"mug": 1})
         shop.staff("change_items", items=[{"ids": ["mug", "book"], "price": 5000}])
@@ -156,6 +172,15 @@ class Drafts:
         shop.staff("mark_order", order=first["id"], delivery="shipped")
         assert shipping_price(shop, addition) is None
 
+    def test_a_paid_addition_is_replaced_at_its_own_total(self, shop):
+        first = shop.pay(shop.buy())
+        addition = cancel(shop, shop.pay(add(shop, first)))
+        shop.staff("mark_order", order=first["id"], delivery="shipped")
+
+        replacement = enter(shop, draft(shop, copy=addition["id"])["arguments"])
+
+        assert replacement["payment"]["amount"] == addition["total"]
+
     def test_addresses_come_together_from_the_latest_trusted_order(self, shop):
         shop.pay(shop.buy())
         shop.run(2)
@@ -190,6 +215,15 @@ class Drafts:
         enter(shop, CASH_SALE, contact={"email": EMAIL}, billing_address=OFFICE)
 
         assert draft(shop, email=EMAIL)["addresses"] == [{"address": OFFICE}]
+
+    def test_a_counter_sale_does_not_redirect_her_parcels(self, shop):
+        shop.pay(shop.buy(billing_address=OFFICE))
+        shop.run(2)
+        enter(shop, CASH_SALE, contact={"email": EMAIL}, billing_address=OFFICE)
+
+        arguments = draft(shop, email=EMAIL)["arguments"]
+
+        assert (arguments["address"], arguments["billing_address"]) == (ADDRESS, OFFICE)
 
     def test_an_account_is_chosen_only_if_it_is_surely_hers(self, shop):
         def find_account():

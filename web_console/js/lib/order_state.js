@@ -2,15 +2,20 @@
 // Reads an order's `state`, which the server derives. Scripts ask here, and do not test an order's
 // `status` or `delivery` themselves.
 
-/** @typedef {{ state?: Api.OrderState | null }} Stated */
+/** @typedef {{ state?: Api.OrderState | null, status?: string, delivery?: string | null }} Stated */
 
 /**
  * @typedef {"pay" | "confirm_payment" | "extend_payment" | "pack" | "unpack" | "ship"
  *   | "edit_tracking" | "edit" | "refund" | "exchange" | "cancel"} Action
  */
 
-export function stageOf(/** @type {Stated} */ { state }) {
-  return state?.stage;
+/** @returns {Api.OrderState["stage"]} */
+export function stageOf(/** @type {Stated} */ { state, status, delivery }) {
+  if (state) return state.stage;
+  // A server without `versions.ORDER_STATE` must not make an unpaid order look placed.
+  return /** @type {Api.OrderState["stage"]} */ (
+    status === "placed" ? (delivery ?? "open") : status
+  );
 }
 
 /** Return whether an order is paid or, if it is still owed, how it will be. */
@@ -62,7 +67,7 @@ export function isInPacking(/** @type {Stated} */ order) {
 
 /** Return whether an order's goods have not left, and it is not cancelled. */
 export function isUnshipped(/** @type {Stated} */ order) {
-  return !order.state?.has_left && !isCancelled(order);
+  return isInPacking(order) || isUnpaid(order) || stageOf(order) === "pending";
 }
 
 /** Return whether an order's goods have left, and not come back. */

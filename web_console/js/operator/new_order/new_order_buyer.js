@@ -94,6 +94,12 @@ export function buyerFields(/** @type {Context} */ context) {
     more.open ||= Boolean(billed || vatId.value);
   }
 
+  /** Drop what would otherwise pass unseen from the picked customer to another. */
+  function forgetCustomer() {
+    owner.untick();
+    if (address.element.closest("[hidden]")) address.show();
+  }
+
   async function pick(/** @type {Customer} */ found) {
     const fill = ++fills;
     const { arguments: drafted, account, addresses = [] } = await draftFor(found);
@@ -102,7 +108,7 @@ export function buyerFields(/** @type {Context} */ context) {
     owner.show(account ?? undefined);
     if (!drafted.user) owner.untick();
     // Staff who have picked the wrong customer may just type over the details.
-    if (drafted.contact?.email) email.input.oninput = owner.untick;
+    if (drafted.contact?.email) email.input.oninput = forgetCustomer;
     earlier.setChoices(addresses.map((each, index) => [index, describeAddresses(each)]));
     earlier.showValue(0);
     earlier.element.hidden = addresses.length < 2;
@@ -127,7 +133,7 @@ export function buyerFields(/** @type {Context} */ context) {
       /** @type {Record<string, unknown>} */
       const given = { name: name.value };
       for (const field of address.fields) given[field.name.split(".")[1]] ??= field.value;
-      return given.line1 && !isBillingChosen ? given : null;
+      return given.line1 && given.country && !isBillingChosen ? given : null;
     },
     suggestBilling(/** @type {BuyerData["billing_address"]} */ billed) {
       if (!isBillingChosen && billed !== shownBilling) showBilling(billed);

@@ -124,7 +124,8 @@ async function rejectOutdatedAction(shown, action, body, isRetry) {
   const current = await beforeWrite(getOrder(shown.id));
   if (isRetry && isMarked(current, body)) return;
   const detail = action === "mark" ? describeNewDetail(shown, current, body) : null;
-  const change = describeChange(shown, current) ?? detail;
+  // The server compares the texts that a correction replaces.
+  const change = describeChange(shown, current, { ignoresTexts: action === "correct" }) ?? detail;
   if (change === null) return;
   const isStillUnmarked = isRetry && current.delivery !== body.delivery;
   const mayBeOwnChange = unconfirmed.has(shown) && !isStillUnmarked;

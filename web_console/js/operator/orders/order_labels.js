@@ -144,7 +144,7 @@ export function exchangesOf(/** @type {Api.Order} */ { copies = [] }) {
  * Describe how an order's status differs between `before` and `after`. Returns null if it is the
  * same, or if holds have only ended.
  */
-export function describeChange(before, after) {
+export function describeChange(before, after, { ignoresTexts = false } = {}) {
   const move = ({ changes }) => changes?.find(({ what }) => what === "refund_moved");
   if (move(after) && !move(before))
     return `must not be refunded, because its payment now pays for order ${move(after).note}`;
@@ -160,7 +160,7 @@ export function describeChange(before, after) {
   const units = ({ lines }) => JSON.stringify(lines.map(({ item, quantity }) => [item, quantity]));
   if (units(after) !== units(before)) return "has other items now";
   const texts = ({ lines }) => JSON.stringify(lines.map((line) => line.texts));
-  if (texts(after) !== texts(before)) return "has a new personal text or choice";
+  if (!ignoresTexts && texts(after) !== texts(before)) return "has a new personal text or choice";
   if (owesRefund(after) === owesRefund(before)) return null;
   return owesRefund(after) ? "now needs a refund" : "has already been refunded";
 }
