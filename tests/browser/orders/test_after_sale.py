@@ -911,4 +911,4 @@ def test_a_copy_offers_to_leave_out_refunded_units(visit, shop):
     page.get_by_role("button", name="Leave them out").click()
 
     expect(quantity).to_have_value("1")
-    expect(page.get_by_label("Line discount")).to_have_value("2.00")
+    expect(page.get_by_label("Percentage off")).to_have_value("10")

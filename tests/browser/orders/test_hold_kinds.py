@@ -6,11 +6,14 @@ The holds are put into the server's responses, because its rules are tested in m
 import re
 from typing import NamedTuple
 
+import msgspec
 import pytest
 from playwright.sync_api import expect
 
 from cartnet.base.resources import resource
 from cartnet.shop.orders.holds.kinds import KINDS
+from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.state import state_of
 from tests.browser.accessibility import check_accessibility
 from tests.browser.operator_page import dialog, open_page
 from tests.browser.order_pages import click_action, open_order, order_action, order_row
@@ -165,7 +168,12 @@ def order(shop):
 
 
 def serve(page, order):
-    """Answer the page's reads with this version of an order."""
+    """Answer the page's reads with this version of an order, and its state."""
+    names = ("id", "status", "lines", "total", "placed_at", "delivery")
+    known = msgspec.convert(
+        {n: order.get(n) for n in (*names, "shipping_holds")}, Order
+    )
+    order = order | {"state": msgspec.to_builtins(state_of(known))}
     found = {"orders": [order], "next": None}
     page.route(f"**/orders/{order['id']}", lambda route: route.fulfill(json=order))
     page.route(

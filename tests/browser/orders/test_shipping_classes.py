@@ -143,7 +143,7 @@ def open_copy(browsers, shop, *lines):
     return open_page(browsers, shop, f"new-order?copy={order}", PHONE)
 
 
-def test_a_copys_discount_and_shipping_follow_its_quantity(browsers, shop):
+def test_a_copys_shipping_follows_its_quantity_and_its_discount_stays(browsers, shop):
     shop.put_item("CUP", "Cup", 1050)
     lines = [{"item": "CUP", "quantity": 10, "discount": 1050}]
     order = place(shop, None, lines=lines, shipping_price=0)
@@ -152,16 +152,16 @@ def test_a_copys_discount_and_shipping_follow_its_quantity(browsers, shop):
     expect(create_button(page, "94.50")).to_be_visible()
 
     quantity.fill("2")
-    expect(create_button(page, "23.90")).to_be_visible()
+    expect(create_button(page, "15.50")).to_be_visible()
     quantity.fill("10")
     expect(create_button(page, "94.50")).to_be_visible()
     quantity.fill("2")
     expect_to_fit(page)
-    create_button(page, "23.90").click()
+    create_button(page, "15.50").click()
 
     page.wait_for_url("**#orders/*")
     created = shop.operator.call("get_order", {"order": page.url.split("/")[-1]})
-    assert (created["total"], created["shipping"]) == (2390, 500)
+    assert (created["total"], created["shipping"]) == (1550, 500)
 
 
 def test_a_copy_keeps_the_amounts_that_staff_type(browsers, shop):
