@@ -263,6 +263,22 @@ def test_the_product_form_shows_the_values_that_it_would_replace(
     assert shop.price(item) == 400
 
 
+def test_a_colleagues_title_is_kept_although_it_is_only_a_name(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    browsers.allow_error("409")
+    item = shop.put_item(shop.unique_name("POT"), "Pot")
+    page = open_page(browsers, shop, f"items/{item}")
+    field(page, "Title").fill("Our pot")
+    shop.operator.call("change_item", {"item": item, "name": "Their pot"})
+
+    submit_in_vain(page.get_by_role("form", name="Product"), "Save", "Their pot")
+    assert stored(shop, item)["name"] == "Their pot"
+
+    save_item(page)
+    assert stored(shop, item)["name"] == "Our pot"
+
+
 def just_before_saving(page: Page, change: Callable[[], object]) -> None:
     """Let a colleague's change arrive between the page's last read and its write."""
 

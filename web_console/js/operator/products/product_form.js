@@ -306,11 +306,12 @@ export class ProductForm {
    */
   showConflicts(changed) {
     const areShown = changed.map(({ item, field }) => {
-      const name = formFieldOf(field);
+      const variant = this.stored.find(({ id }) => id === item);
+      const name = field === "name" && variant?.isRetitledByName ? "title" : formFieldOf(field);
       const shared = this.shared.fields.find((each) => each.name === name && each.touched);
-      if (!shared) return this.stored.find(({ id }) => id === item)?.showConflict(name);
+      if (!shared) return variant?.showConflict(name);
       shared.showError(describeConflict(name, this.shared.shown[name]));
-      for (const { seen } of this.stored) seen.accept(name);
+      for (const { seen } of this.stored) seen.accept(formFieldOf(field));
       return true;
     });
     if (areShown.includes(true)) this.#revealErrors();

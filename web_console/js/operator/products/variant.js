@@ -197,6 +197,11 @@ export class Variant {
     setText(this.stock.hint, hints.filter(Boolean).join(" "));
   }
 
+  /** Whether the title is edited, and is stored only as its name. */
+  get isRetitledByName() {
+    return this.product.shared.title.touched && !this.item.title && !this.item.group;
+  }
+
   /** The names of the fields that no longer show its stored values. */
   get #editedNames() {
     const { shared, options } = this.product;
@@ -205,6 +210,7 @@ export class Variant {
     return [
       ...fields.map(({ name }) => name),
       ...(hasOptions ? ["options"] : []),
+      ...(this.isRetitledByName ? ["name"] : []),
       ...(this.mainPicture ? ["pictures"] : []),
     ];
   }
