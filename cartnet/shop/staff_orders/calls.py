@@ -202,6 +202,7 @@ class DraftArgs(Arguments, frozen=True):
 
     :ivar copy: The order to repeat. The draft replaces it if it is cancelled.
     :ivar add_to: The order to add to. If that is an addition, its first order is used.
+        Only ``create_order`` checks whether that order can still take one.
     :ivar email: Takes the buyer's details from the orders with this address.
     :ivar user: Takes the buyer's details from this account's orders.
     :ivar plain: Makes the copy of a cancelled order replace nothing.

@@ -77,10 +77,9 @@ function describeDetail(/** @type {Api.Order} */ order, /** @type {string} */ pa
   const label = LABELS[path] ?? "personal text";
   const value = valueAt(order, path);
   if (!value) return `The ${label} was removed.`;
+  const written = { address: order.contact?.address, billing_address: order.billing_label }[path];
   const parts = Array.isArray(value)
     ? value.map(({ text }) => text)
-    : typeof value === "object"
-      ? Object.values(value)
-      : [value];
+    : [value.name ?? [], (written ?? value).split("\n")].flat();
   return `The ${label} is now “${isolateText(parts.join(", "))}”.`;
 }
