@@ -116,7 +116,7 @@ def pick(page, text, option):
     page.get_by_role("listbox").get_by_role("option", name=option).click()
 
 
-def test_the_form_takes_her_own_address_and_offers_that_of_a_gift(browsers, shop):
+def test_the_form_keeps_the_two_addresses_of_a_gift_apart(browsers, shop):
     email, aunt = "gift@example.org", {**BERLIN, "name": "May", "line1": "Seeweg 2"}
     contact = {"email": email, "phone": "0171 555 01 02"}
     sell(shop, None, None, contact=contact, address=aunt, billing_address=BERLIN)
@@ -127,9 +127,6 @@ def test_the_form_takes_her_own_address_and_offers_that_of_a_gift(browsers, shop
 
     page.goto("/operator#new-order")
     pick(page, "+491715550102", email)
-    expect(field(page, "Name")).to_have_value(BERLIN["name"])
-    expect(field(page, "Street address")).to_have_value(BERLIN["line1"])
-    field(page, "Earlier addresses").select_option(index=1)
     for card, address in (("Customer", BERLIN), ("Delivery", aunt)):
         street = field(region(page, card), "Street address")
         expect(street).to_have_value(address["line1"])
