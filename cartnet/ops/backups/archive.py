@@ -33,9 +33,11 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.output import count
 from cartnet.replication.cluster.topology import Group, Kind, describe_group
 from cartnet.replication.objects import group as groups
+from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import digest, schema
 from cartnet.shop.assembly.machines import TABLES
+from cartnet.shop.checkout.private_links import derive_access_key
 from cartnet.shop.pictures.folder import PictureFolder
 from cartnet.shop.pictures.names import NAME, is_intact
 
@@ -60,6 +62,14 @@ _CREDENTIAL_TABLES: Final = (
     "one_time_codes",
     "webhooks",
 )
+
+_ACCESS_KEY_POSITIONS: Final = {
+    name: position
+    for name, table in TABLES.items()
+    for position, column in enumerate(table.columns)
+    if column.name == "access_key"
+}
+"""The position of the secret of an order's private link, in each table that has it."""
 
 _PICTURE_NAME: Final = re.compile(f'"({NAME.pattern})'.encode())
 
@@ -194,7 +204,11 @@ class BackupWriter:
         """Return the rows to keep, with their secrets removed."""
         if table in self._excluded:
             return []
-        if self._credentials or table not in _CREDENTIAL_TABLES:
+        if self._credentials:
+            return rows
+        if (position := _ACCESS_KEY_POSITIONS.get(table)) is not None:
+            return [_replace_access_key(row, position) for row in rows]
+        if table not in _CREDENTIAL_TABLES:
             return rows
         if table != "accounts" or kind == "inventory":
             return []  # A new operator password is generated after a restore.
@@ -217,6 +231,12 @@ class BackupWriter:
         )
         self._archive.writestr(CONTENTS, msgspec.json.encode(contents))
         return contents
+
+
+def _replace_access_key(row: list[Any], position: int) -> list[Any]:
+    if position >= len(row) or row[position] is None:
+        return row
+    return [*row[:position], derive_access_key(row[position]), *row[position + 1 :]]
 
 
 assert [each.name for each in TABLES["accounts"].columns[:2]] == [
@@ -271,6 +291,15 @@ class BackupReader:
             for found, rows in self._read(name, Rows):
                 if found == table:
                     yield from rows
+
+    def read[S: msgspec.Struct](
+        self, kind: type[S], group: str | None = None
+    ) -> Iterator[S]:
+        """Yield a table's rows in one group or in all, without child rows."""
+        for part in self.contents.groups:
+            if group in (None, part.name):
+                for row in self.table_rows(part, LAYOUTS[kind].table.name):
+                    yield kind(*row)
 
     def load(self, group: GroupPart, tables: Tables) -> None:
         """Replace all rows in ``tables`` with a group's rows from the backup.

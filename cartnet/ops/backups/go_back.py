@@ -55,6 +55,7 @@ _SCRIPT: Final = """\
 # this script as the user who runs cartnet. If you have installed that release in
 # another place, give the path of its cartnet command as an argument. If any orders
 # would be dropped, the script lists them and stops, unless you add --drop-changes.
+# It lists only orders, and not the later stock, settings, items or accounts.
 set -eu
 cartnet={cartnet}
 drop_changes=no
@@ -104,6 +105,8 @@ for lock in "$data"/*.db.lock; do
         fail "cartnet is still running. Stop it first."
 done
 
+echo "Only orders and their changes are checked. Later stock, settings, items and \
+accounts are dropped without being listed."
 rm -f "$copy/shop.backup"
 "$cartnet" backup{config} --data "$copy" --with-credentials "$copy/shop.backup"
 python={python}

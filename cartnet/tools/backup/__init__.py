@@ -32,6 +32,7 @@ The commands and their own checks::
     timelines.py       recognises a clone among that data
     carry_over.py      repeats the later revocations, erasures and unsubscribes
     dropped.py         finds the changes of money and goods that a restore leaves out
+    dropped_edits.py   finds the settings, items and accounts that it leaves out
     dropped_report.py  lists those losses, by time and by order number
     upload.py          the child process that uploads backups to a bucket
     live_shop.py       detects a running shop, which a restore must not replace

@@ -38,7 +38,7 @@ def compare_with_files(
         file = temporary / "backup"
         backup.save_tables(configuration, file, progress)
         with open_backup(kept) as old, open_backup(file) as present:
-            is_later = present.contents.made_at > old.contents.made_at
+            is_later = present.contents.made_at >= old.contents.made_at
         losses = find_losses(kept, file)
         is_same = is_same_shop(kept, file)
         # The losses without a time are differences, which mean nothing in other data.

@@ -14,7 +14,6 @@ import msgspec
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.ops.backups.archive import BackupReader, open_backup
 from cartnet.replication.cluster.topology import INVENTORY
-from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.tables import RestockRow
@@ -31,7 +30,8 @@ from cartnet.shop.refunds.reconciliation import describe_lines
 from cartnet.shop.refunds.results import RefundedLine
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.withdrawals.tables import WithdrawalRow
-from cartnet.tools.backup.dropped_report import Loss
+from cartnet.tools.backup.dropped_edits import find_lost_edits
+from cartnet.tools.backup.dropped_report import STOCK_DIFFERENCE, Loss
 
 _KINDS: Final = {
     "paid": "payment",
@@ -59,7 +59,7 @@ _KINDS: Final = {
 
 
 def find_losses(kept: Path, latest: Path, *, is_copy: bool = False) -> set[Loss]:
-    """Return the changes of money and goods that only ``latest`` holds.
+    """Return the changes that only ``latest`` holds.
 
     :param kept: the backup that is restored.
     :param latest: a later backup of the same shop, or of a restored copy of it.
@@ -104,13 +104,13 @@ class _Comparison:
         self._is_copy = is_copy
         self._numbers: dict[str, int | None] = {}
         self._decimals: dict[str | None, int] = {}
-        for order in read_rows(new, OrderRow):
+        for order in new.read(OrderRow):
             self._numbers[order.order_id] = order.number
             if order.decimals is not None:
                 self._decimals[order.currency] = order.decimals
         self._restocked = {
             f"{row.group_id}-{row.order_index}"
-            for row in read_rows(new, RestockRow, INVENTORY)
+            for row in new.read(RestockRow, INVENTORY)
         }
 
     def find_losses(self) -> Iterator[Loss]:
@@ -119,6 +119,8 @@ class _Comparison:
                 yield from self._find_order_losses(group.name)
         yield from self._find_unmatched_payment_losses()
         yield from self._find_stock_losses()
+        if not self._is_copy:  # The versions of a copy's rows cannot be compared.
+            yield from find_lost_edits(self._old, self._new)
         for row in self._added(WithdrawalRow, "withdrawal"):
             source = self._name(row.order_id) if row.order_id else f'"{row.contract}"'
             yield Loss("withdrawal", f"from {source}", row.received_at, row.number)
@@ -128,10 +130,8 @@ class _Comparison:
     ) -> Iterator[S]:
         """Yield the new rows whose columns ``key`` match those of no old row."""
         identify = attrgetter(*key)
-        known = set(map(identify, read_rows(self._old, kind, group)))
-        return (
-            r for r in read_rows(self._new, kind, group) if identify(r) not in known
-        )
+        known = set(map(identify, self._old.read(kind, group)))
+        return (r for r in self._new.read(kind, group) if identify(r) not in known)
 
     def _name(self, order_id: str) -> str:
         return f"order {self._numbers.get(order_id) or '-'} ({order_id})"
@@ -140,17 +140,17 @@ class _Comparison:
         # A pending checkout counts as dropped: the restore may refuse or renumber it.
         placed = {
             row.order_id: _Identity.of(row)
-            for row in read_rows(self._old, OrderRow, shard)
+            for row in self._old.read(OrderRow, shard)
             if row.placed_at
         }
         # A recovered shard may use an event's number again.
         key = "number", "order_index", "at", "what"
         added = self._added(OrderEventRow, *key, group=shard)
         events = _by_order(row for row in added if row.what not in FIRST_EVENT_KINDS)
-        refunds = _by_order(read_rows(self._new, RefundRow, shard))
-        swaps = _by_order(read_rows(self._new, OrderSwapRow, shard))
-        begun = {row.swap for row in read_rows(self._old, OrderSwapRow, shard)}
-        for order in read_rows(self._new, OrderRow, shard):
+        refunds = _by_order(self._new.read(RefundRow, shard))
+        swaps = _by_order(self._new.read(OrderSwapRow, shard))
+        begun = {row.swap for row in self._old.read(OrderSwapRow, shard)}
+        for order in self._new.read(OrderRow, shard):
             index = order.log_index
             kept = placed.get(order.order_id)
             if order.placed_at and not (kept and kept.matches(order)):
@@ -222,9 +222,9 @@ class _Comparison:
             yield f'note "{event.note}"'
 
     def _find_unmatched_payment_losses(self) -> Iterator[Loss]:
-        old_rows = read_rows(self._old, UnmatchedPaymentRow, INVENTORY)
+        old_rows = self._old.read(UnmatchedPaymentRow, INVENTORY)
         known = {_identify_payment(row): row for row in old_rows}
-        for row in read_rows(self._new, UnmatchedPaymentRow, INVENTORY):
+        for row in self._new.read(UnmatchedPaymentRow, INVENTORY):
             old = known.get(_identify_payment(row))
             if old is not None and old.status == row.status:
                 continue
@@ -244,7 +244,7 @@ class _Comparison:
     def _find_stock_losses(self) -> Iterator[Loss]:
         kind, place = "stock change", ""
         if self._is_copy:
-            kind, place = "stock difference", " in a restored copy"
+            kind, place = STOCK_DIFFERENCE, " in a restored copy"
         before = _count_supplied_units(self._old)
         for item, units in _count_supplied_units(self._new).items():
             earlier = before.get(item, units)
@@ -308,7 +308,7 @@ def _count_supplied_units(backup: BackupReader) -> dict[str, int | None]:
     """Return the net units that staff have added to each item; None if untracked."""
     return {
         row.item: row.initial_stock + row.operator_changes if row.track_stock else None
-        for row in read_rows(backup, ItemRow, INVENTORY)
+        for row in backup.read(ItemRow, INVENTORY)
         if not row.removed
     }
 
@@ -325,13 +325,3 @@ def _by_order[R: (OrderEventRow, RefundRow, OrderSwapRow)](
 def _money(order: OrderRow, amount: int | None) -> str:
     decimals = 2 if order.decimals is None else order.decimals
     return Currency(order.currency, decimals).format(amount or 0)
-
-
-def read_rows[S: msgspec.Struct](
-    backup: BackupReader, kind: type[S], group: str | None = None
-) -> Iterator[S]:
-    """Yield a table's rows in one group or in all, without child rows."""
-    for part in backup.contents.groups:
-        if group in (None, part.name):
-            for row in backup.table_rows(part, LAYOUTS[kind].table.name):
-                yield kind(*row)

@@ -1,5 +1,6 @@
-"""Describes the changes of money and goods that a restore leaves out."""
+"""Describes the changes that a restore leaves out."""
 
+import math
 from collections import Counter
 from datetime import UTC, datetime
 from typing import Final, NamedTuple
@@ -9,6 +10,9 @@ from cartnet.ops.output import count
 
 _TEXT_CHARACTERS_MAX: Final = 20_000
 """The length at which a line of the report is cut."""
+
+STOCK_DIFFERENCE: Final = "stock difference"
+"""The only kind of loss that may just be a change that a copy has missed."""
 
 
 class Loss(NamedTuple):
@@ -51,10 +55,10 @@ def describe_losses(losses: set[Loss]) -> list[str]:
     return lines
 
 
-def _sort_key(loss: Loss) -> tuple[int, int, int, bool, str]:
-    """Sort by time, and put an order before the changes that came with it."""
+def _sort_key(loss: Loss) -> tuple[float, int, int, bool, str]:
+    """Sort by time, with an order before its changes, and the undated losses last."""
     is_change, line = loss.kind != "order", loss.kind + loss.text
-    return loss.at or 0, loss.event, loss.number or 0, is_change, line
+    return loss.at or math.inf, loss.event, loss.number or 0, is_change, line
 
 
 def _summarise(losses: list[Loss]) -> str:

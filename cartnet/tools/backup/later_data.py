@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from cartnet.tools.backup.carry_over import LaterGroup, read_later_groups
 from cartnet.tools.backup.dropped import find_losses
-from cartnet.tools.backup.dropped_report import Loss, describe_losses
+from cartnet.tools.backup.dropped_report import STOCK_DIFFERENCE, Loss, describe_losses
 from cartnet.tools.backup.order_numbers import find_highest_in_backup
 from cartnet.tools.backup.timelines import Timeline
 
@@ -31,7 +31,7 @@ class LaterData:
     are skipped. But none of its changes is carried over, because a test copy may have
     other passwords, and may have erased the real customers.
 
-    :ivar losses: the changes of money and goods that the restore drops.
+    :ivar losses: the changes that the restore drops.
     :ivar highest_number: the highest order number, or 0.
     :ivar warnings: lines about the data that could not be compared.
     """
@@ -97,12 +97,8 @@ class LaterData:
             " erasures and unsubscribes are not carried over. Repeat any real ones."
         )
 
-    def drops_orders(self) -> bool:
-        """Return whether an order, a payment or a change of an order is dropped.
-
-        The other losses have no time, and may only be differences from older data.
-        """
-        return any(loss.at is not None for loss in self.losses)
+    def drops_changes(self) -> bool:
+        return any(loss.kind != STOCK_DIFFERENCE for loss in self.losses)
 
     def describe(self, *, even_if_empty: bool = False) -> list[str]:
         """Return the report's lines about the losses."""

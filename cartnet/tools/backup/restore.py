@@ -66,7 +66,8 @@ back into the data folder, or run cartnet ctl reset-operator-password."""
 NO_CREDENTIALS_NOTE: Final = """
 Passwords are not in this backup: every customer has to ask for a new one, API clients
 need new tokens, and a new operator password is generated at the first start.
-Connect each app again, and add again any webhooks that are not in cartnet.ini."""
+Connect each app again, and add again any webhooks that are not in cartnet.ini.
+The orders have new private links, so the links in earlier mails no longer work."""
 
 OLD_ACCESS_NOTE: Final = """
 API tokens, passwords and staff permissions are as in the backup. If you revoked any

@@ -18,7 +18,6 @@ from cartnet.ops.backups.format import read_group_ids
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.machines.revocations import RevocationRow
 from cartnet.shop.orders.tables import OrderEventRow
-from cartnet.tools.backup.dropped import read_rows
 
 OVERLAP_SECONDS: Final = 60
 """The least overlap that counts, because hosts' clocks differ, and a backup reads its
@@ -46,9 +45,9 @@ class Timeline:
         with open_backup(path) as backup:
             epoch = backup.contents.epoch
             for name in (part.name for part in backup.contents.groups):
-                for event in read_rows(backup, OrderEventRow, name):
+                for event in backup.read(OrderEventRow, name):
                     times[name, event.order_index, event.what, event.at] = event.at
-                for row in read_rows(backup, RevocationRow, name):
+                for row in backup.read(RevocationRow, name):
                     times[name, row.subject, row.created_at] = row.at
         with zipfile.ZipFile(path) as archive:
             return cls((read_group_ids(archive).get(INVENTORY), epoch), times)

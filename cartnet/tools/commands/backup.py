@@ -54,8 +54,8 @@ def add_parser(commands: Subparsers) -> None:
     credentials.add_argument(
         "--without-credentials",
         action="store_true",
-        help="leave the credentials out; every user then needs a new password after "
-        "a restore",
+        help="leave the credentials out, and replace the orders' private links. After "
+        "a restore, every user needs a new password, and the mailed links do not work",
     )
     parser.add_argument(
         "--running",

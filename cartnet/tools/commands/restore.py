@@ -78,8 +78,9 @@ def add_parser(commands: Subparsers) -> None:
     parser.add_argument(
         "--drop-changes",
         action="store_true",
-        help="with --replace: go on even if orders, payments or changes of orders are"
-        " dropped. Without it, they are listed, and nothing is changed",
+        help="with --replace: go on even if later orders, payments, stock, settings,"
+        " items or accounts are dropped. Without it, they are listed, and nothing is"
+        " changed",
     )
     parser.add_argument(
         "--no-carry-over",
@@ -148,7 +149,7 @@ def _check_replaced_files(
     kept: Path,
     later: LaterData,
 ) -> None:
-    """Add the present files to ``later``. Drop no order without ``--drop-changes``."""
+    """Add the present files to ``later``. Drop nothing without ``--drop-changes``."""
     data, is_unreadable = configuration.data, False
     is_kept = os.path.isdir(parsed.file) and data.samefile(parsed.file)
     if not (is_kept or all(map(is_index, data.glob("*.db")))):
@@ -160,7 +161,7 @@ def _check_replaced_files(
                 "Warning: The present files cannot be read, so their orders cannot be"
                 f" listed. {error}"
             )
-    if (is_unreadable or later.drops_orders()) and not parsed.drop_changes:
+    if (is_unreadable or later.drops_changes()) and not parsed.drop_changes:
         advice = (
             "Nothing was changed. To restore anyway, and lose those changes, repeat"
             " the command with --drop-changes."

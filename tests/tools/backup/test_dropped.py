@@ -1,14 +1,16 @@
 """A restore to an earlier time lists each change of money or goods that it drops."""
 
 import re
+import zipfile
 
 import pytest
 
 from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
-from cartnet.ops.backups.archive import BackupWriter, archive_in
+from cartnet.ops.backups.archive import BackupWriter, archive_in, open_backup
 from cartnet.replication.objects import group
 from cartnet.replication.storage import digest, schema
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.tools.backup.dropped import find_losses
 from cartnet.tools.backup.dropped_report import describe_losses
 from tests.fake_stripe.server import FakeStripe
@@ -27,9 +29,9 @@ def shop():
     shop.stop()
 
 
-def back_up(shop, path):
+def back_up(shop, path, *, credentials=True):
     with path.open("wb") as file, archive_in(file) as archive:
-        writer = BackupWriter(archive, credentials=True)
+        writer = BackupWriter(archive, credentials=credentials)
         for name, kind in (("s1", "shard"), ("s2", "shard"), ("it", "inventory")):
             (log,) = shop.groups[name].members.values()
             log._tables.flush()
@@ -135,10 +137,49 @@ def test_changes_outside_an_orders_history(shop, tmp_path):
     shop.ask("withdraw", name="Ada", email="ada@example.org", contract="my mugs")
 
     assert dropped_since(shop, kept) == [
+        'withdrawal from "my mugs"',
+        "item change of book: price",
+        "setting withdrawal",
         "stock change of item mug, +12",
         "resolved payment that matched no order, reference two, EUR 44.70, for order 1",
-        'withdrawal from "my mugs"',
     ]
+
+
+def test_items_and_accounts_count_only_if_they_are_later(shop, tmp_path):
+    shop.ask("create_account", username="gone", password="a long password")
+    earlier = back_up(shop, tmp_path / "earlier")
+    shop.staff("delete_account", user="gone")
+    shop.ask("create_account", username="eve", password="a long password")
+    shop.ask("create_guest")
+    shop.staff("put_item", item="vase", name="Vase", price=1, stock=0)
+    shop.staff("change_item", item="mug", description="Blue")
+    shop.change_settings(withdrawal=True)
+
+    assert dropped_since(shop, earlier) == [
+        "item change of mug: description",
+        "new account eve",
+        "new item vase",
+        "setting withdrawal",
+    ]
+    assert find_losses(tmp_path / "latest", earlier) == set()
+
+
+def test_a_backup_without_credentials_opens_no_order(shop, tmp_path):
+    order = paid_order(shop)
+    shop.change_settings(withdrawal=True)
+    link = {"order": order["id"], "access_key": order["access_key"]}
+    shop.ask("withdraw", name="Ada", email="ada@example.org", contract="mugs", **link)
+
+    file = back_up(shop, tmp_path / "shared", credentials=False)
+
+    with zipfile.ZipFile(file) as archive:
+        texts = [archive.read(name).decode() for name in archive.namelist()]
+    assert not any(order["access_key"] in text for text in texts)
+    with open_backup(file) as backup:
+        (stored,) = backup.read(OrderRow)
+    assert len(stored.access_key) == len(order["access_key"])
+    assert shop.ask("view_order", **link)["id"] == order["id"]
+    assert find_losses(file, back_up(shop, tmp_path / "whole")) == set()
 
 
 def test_an_item_that_has_begun_to_track_its_stock(shop, tmp_path):
@@ -147,7 +188,10 @@ def test_an_item_that_has_begun_to_track_its_stock(shop, tmp_path):
 
     shop.staff("change_item", item="mug", track_stock=True, stock=50)
 
-    assert dropped_since(shop, kept) == ["stock change of item mug, now tracked"]
+    assert dropped_since(shop, kept) == [
+        "item change of mug: track_stock",
+        "stock change of item mug, now tracked",
+    ]
 
 
 def test_what_a_restored_copy_lacks_is_not_called_a_change(shop, tmp_path):

@@ -1,4 +1,4 @@
-"""A backup keeps the logins, and ``restore --replace`` drops no order unasked."""
+"""A backup keeps the logins, and ``restore --replace`` drops nothing unasked."""
 
 from contextlib import closing
 
@@ -49,6 +49,14 @@ def test_later_order_is_dropped_only_on_request(shop):
     assert databases(shop) == before
     assert f"order - ({order})" in shop.replace(file, "--drop-changes")
     assert databases(shop) != before
+
+
+def test_later_account_is_dropped_only_on_request(shop):
+    file = shop.back_up("shop.backup")
+    shop.files.register("eve", "s2")
+
+    with pytest.raises(ToolError, match=r"(?s)new account eve.*--drop-changes"):
+        shop.replace(file)
 
 
 def test_order_is_listed_although_a_clone_has_used_its_id(shop, tmp_path):
