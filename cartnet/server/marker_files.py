@@ -20,6 +20,13 @@ RUNNING: Final = "running"
 NUMBERS_TO_SKIP: Final = "numbers-to-skip"
 """The name that :data:`RUNNING` gets until the inventory has skipped its numbers."""
 
+_INTERRUPTED: Final = ".interrupted"
+
+
+def shard_marker(data: Path, shard: str) -> Path:
+    """Return the copy of :data:`NUMBERS_TO_SKIP` that waits for a shard's review."""
+    return data / f"{shard}{_INTERRUPTED}"
+
 
 def write_durably(path: Path, data: bytes) -> None:
     """Replace a small file, so that a power cut leaves the old or the new contents."""

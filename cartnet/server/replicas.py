@@ -33,9 +33,9 @@ from cartnet.server.background_jobs import (
 )
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.handlers import make_handlers
-from cartnet.server.marker_files import NUMBERS_TO_SKIP
+from cartnet.server.marker_files import NUMBERS_TO_SKIP, shard_marker
 from cartnet.server.pictures import make_picture_replica
-from cartnet.server.unclean_stops import SkippingStore
+from cartnet.server.unclean_stops import HoldingStore, SkippingStore
 from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.shop.api.leader_tasks import LeaderTask, TaskGroup
 from cartnet.shop.assembly.definitions import CALL_TABLE
@@ -242,21 +242,21 @@ class ReplicaFactory:
         def make_calls(
             store: Store, on_fatal_error: Callable[[Failure], None]
         ) -> RequestHandler:
-            reset_mailer = None
+            data, reset_mailer = configuration.data, None
             leader_jobs: LeaderTask | None = None
             # Mails read only the logo from the picture store, so the store can share
             # the inventory client's connections.
             logos = ReplicatedStore(inventory, self._membership, environment)
             if group.kind == "shard":
+                if os.path.exists(marker := shard_marker(data, group.name)):
+                    store = cast("Store", HoldingStore(store, marker))
                 reset_mailer = make_reset_mailer(
                     configuration, settings, logos, self._reactor, environment, logger
                 )
             elif group.kind == "inventory":
                 skipping = []
-                if os.path.exists(configuration.data / NUMBERS_TO_SKIP):
-                    skipping = [
-                        SkippingStore(store, configuration, environment, logger)
-                    ]
+                if os.path.exists(marker := data / NUMBERS_TO_SKIP):
+                    skipping = [SkippingStore(store, marker, environment, logger)]
                     store = cast("Store", skipping[0])
                 context = make_job_context(
                     configuration,

@@ -1,11 +1,12 @@
 """Gives a single server new numbers if it may have started from a snapshot.
 
 A snapshot of a running server looks like a power cut. So after a long interruption
-without a clean stop, the shop opens with new order and invoice numbers, unless the
-off-site backup shows that nothing is missing.
+without a clean stop, the shop opens with new order and invoice numbers, and with a
+review of its unpaid orders, unless the off-site backup shows that nothing is missing.
 """
 
 from contextlib import suppress
+from pathlib import Path
 from typing import Any, Final, override
 
 from twisted.internet.defer import CancelledError, Deferred
@@ -17,7 +18,6 @@ from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.manual import cite_manual
 from cartnet.base.timeouts import pause
-from cartnet.config.configuration import Configuration
 from cartnet.config.placement import ProcessPlan
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.machine import CommandResult
@@ -28,10 +28,12 @@ from cartnet.server.marker_files import (
     RUNNING,
     read_group_row,
     read_time,
+    shard_marker,
     write_durably,
 )
 from cartnet.shop.books.skipped_numbers import SkipNumbers
 from cartnet.shop.jobs.base import POLL_SECONDS
+from cartnet.shop.restores.commands import ReviewInterruption
 from cartnet.supervisor.periodic_check import PeriodicCheck
 
 INTERRUPTION_SECONDS_MAX: Final = 3600
@@ -39,11 +41,18 @@ INTERRUPTION_SECONDS_MAX: Final = 3600
 
 _RECORD_SECONDS: Final = 60.0
 
+_CHECK_SECONDS: Final = 1.0
+"""The wall clock jumps when a machine wakes up, and the record must follow it soon."""
+
 _SKIPPED: Final = (
     "The shop was off for over an hour without a clean stop, or cartnet copy has moved"
-    " it to PostgreSQL, so this data may lack newer orders. It has skipped some order"
-    " numbers, and begins a new series of invoices."
+    " it to PostgreSQL, so it has new order and invoice numbers."
     f" See {cite_manual('operator/repair', 'After a long interruption')}."
+)
+
+_NOT_RECORDED: Final = (
+    "{path} cannot be written ({why}). Check that its disk has free space. cartnet"
+    " keeps trying, because it needs the file to notice an old copy of the server."
 )
 
 
@@ -66,6 +75,12 @@ class RunRecorder(PeriodicCheck):
         self._is_single = len(self._databases) == len(names)
         self._running = plan.configuration.data / RUNNING
         self._pending = plan.configuration.data / NUMBERS_TO_SKIP
+        self._shard_markers = [
+            shard_marker(plan.configuration.data, shard.name)
+            for shard in plan.configuration.topology.shards
+            if any(name in plan.replicas for name in shard.names)
+        ]
+        self._has_begun = self._has_warned = False
 
     def check(self, *, is_compared: bool) -> None:
         """Decide whether numbers must be skipped.
@@ -73,7 +88,7 @@ class RunRecorder(PeriodicCheck):
         :param is_compared: whether the off-site backup has vouched for the files.
         """
         with suppress(OSError):  # The replicas report a folder that is not writable.
-            for path in self._running, self._pending:
+            for path in self._running, self._pending, *self._shard_markers:
                 if (time := read_time(path)) is not None and self._is_void(time):
                     path.unlink()
             now, last_run = self._environment.wall(), read_time(self._running)
@@ -83,14 +98,29 @@ class RunRecorder(PeriodicCheck):
 
     def begin(self) -> None:
         """Record that the shop runs."""
-        if self._is_single:
-            with suppress(OSError):  # A full disk must not stop the start.
-                write_durably(self._running, _encode_time(self._environment.wall()))
+        if not self._is_single:
+            return
+        try:
+            if (last_run := read_time(self._pending)) is not None:
+                for marker in self._shard_markers:
+                    write_durably(marker, _encode_time(last_run))
+            write_durably(self._running, _encode_time(self._environment.wall()))
+        except OSError as error:  # A full disk must not stop the start.
+            if not self._has_warned:
+                text = _NOT_RECORDED.format(path=self._running, why=error.strerror)
+                warn(self._logger, text)
+            self._has_warned = True
+        else:
+            self._has_begun = True
 
     def _is_void(self, time: int) -> bool:
         """Return whether a recorded time is not about this single server's files."""
-        row = read_group_row(self._databases) if self._is_single else None
-        return row is None or row.version < versions.V15 or row.restored_at >= time
+        if not (self._is_single and any(path.exists() for path in self._databases)):
+            return True
+        row = read_group_row(self._databases)  # None on a full disk, for example.
+        return row is not None and (
+            row.version < versions.V15 or row.restored_at >= time
+        )
 
     def end(self) -> None:
         """Record a clean stop."""
@@ -101,9 +131,15 @@ class RunRecorder(PeriodicCheck):
 
     @override
     async def _run(self) -> None:
+        recorded_at = self._environment.wall()
         while self._is_single:
-            await self._pause(_RECORD_SECONDS)
-            await self._environment.in_thread(self._record, self._environment.wall())
+            await self._pause(_CHECK_SECONDS)
+            if not self._has_begun:
+                self.begin()
+            now = self._environment.wall()
+            if abs(now - recorded_at) >= _RECORD_SECONDS:
+                recorded_at = now
+                await self._environment.in_thread(self._record, now)
 
     def _record(self, now: float) -> None:
         # Overwrite in place. That works on a full disk, cannot bring the file back
@@ -122,15 +158,14 @@ class SkippingStore:
     def __init__(
         self,
         store: Store,
-        configuration: Configuration,
+        marker: Path,
         environment: Environment,
         logger: Logger,
     ) -> None:
         self._store = store
         self._environment = environment
         self._logger = logger
-        self._mails_owner = bool(configuration.mail and configuration.mail.owner)
-        self._pending = configuration.data / NUMBERS_TO_SKIP
+        self._pending = marker
         self._is_done = False
         self._proposal: Deferred[Any] | None = None
         self._retries: Deferred[None] | None = None
@@ -174,8 +209,37 @@ class SkippingStore:
         with suppress(OSError):
             self._pending.unlink()
         warn(self._logger, _SKIPPED)
-        if not self._mails_owner:
-            self._environment.setup_problems["numbers_warning"] = _SKIPPED
+
+
+class HoldingStore:
+    """Wraps a shard's store, and puts ``ReviewInterruption`` before any command.
+
+    A new leader cancels overdue orders at once, before the inventory's review arrives.
+    """
+
+    def __init__(self, store: Store, marker: Path) -> None:
+        self._store = store
+        self._marker = marker
+        self._last_run = read_time(marker)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._store, name)
+
+    def propose(self, command: Command) -> Deferred[CommandResult]:
+        if self._last_run is not None:
+            self._last_run = read_time(self._marker)  # Another replica may be done.
+        can_review = self._store.version >= ReviewInterruption.since
+        if self._last_run is not None and can_review:
+            # Repeating it is harmless, so do not wait to see whether it succeeds.
+            self._store.propose(ReviewInterruption(self._last_run)).addCallbacks(
+                self._finish, lambda failure: failure.trap(ApiError)
+            )
+        return self._store.propose(command)
+
+    def _finish(self, result: object) -> None:
+        self._last_run = None
+        with suppress(OSError):
+            self._marker.unlink()
 
 
 def _encode_time(time: float) -> bytes:

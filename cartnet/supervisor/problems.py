@@ -80,7 +80,7 @@ KINDS: Final = {
     ),
     "numbers_warning": Kind(
         "order and invoice numbers have changed after an interruption",
-        "Tell the accountant. This problem ends when you restart cartnet.",
+        "Tell the accountant. This problem ends when staff finish the review.",
         is_notice=True,
     ),
     "disk": Kind(
@@ -180,7 +180,7 @@ For the manual:
 :kind numbers_warning: A single server has skipped order numbers, and begun a new series
     of invoices, because it was off for over an hour without a clean stop, or was
     started again after ``cartnet copy``. If ``[mail] owner`` is set, the owner gets a
-    mail instead.
+    mail instead. The problem ends with the review in the console.
 :kind disk: The disk of a host's data, log or backup folder has less than 10% and less
     than 20 GiB free. Or less than 10% and fewer than 100,000 of its inodes are free.
     PostgreSQL's own disk is not measured.

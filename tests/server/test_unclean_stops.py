@@ -13,7 +13,12 @@ from cartnet.base import versions
 from cartnet.config.configuration import load
 from cartnet.config.placement import ProcessPlan
 from cartnet.replication.objects.group import GroupRow
-from cartnet.server.marker_files import NUMBERS_TO_SKIP, RUNNING
+from cartnet.server.marker_files import (
+    NUMBERS_TO_SKIP,
+    RUNNING,
+    read_time,
+    shard_marker,
+)
 from cartnet.server.unclean_stops import RunRecorder, SkippingStore
 from cartnet.shop.books.skipped_numbers import SkipNumbers
 from cartnet.shop.machines import owner_notices
@@ -122,11 +127,46 @@ def test_file_that_a_power_cut_has_emptied_counts_from_its_date(server):
     assert server.start()
 
 
-def test_unwritable_record_stops_no_start(server):
-    server.crash(1)
-    (server.data / f"{RUNNING}.part").mkdir()
+def test_unwritable_record_stops_no_start_and_is_written_later(server):
+    server.recorder.end()
+    (obstacle := server.data / f"{RUNNING}.part").mkdir()
+    assert not server.start()
+
+    obstacle.rmdir()
+    server.clock.advance(1)
+    server.crash(2 * HOUR)
+
+    assert server.start()
+
+
+def test_unreadable_files_do_not_erase_the_record(server):
+    server.crash(2 * HOUR)
+    (server.data / "it0.db").write_bytes(b"as unreadable as on a full disk")
+
+    assert server.start()
+
+
+def test_crash_just_after_a_laptop_wakes_keeps_the_numbers(tmp_path):
+    server, slept = Server(tmp_path), 0
+    wall = server.environment.wall
+    server.environment = replace(server.environment, wall=lambda: wall() + slept)
+    server.start()
+
+    slept = 10 * HOUR
+    server.clock.advance(1)
+    server.crash(5)
 
     assert not server.start()
+
+
+def test_every_shard_learns_of_the_interruption(server):
+    last_run = server.environment.wall()
+    server.crash(2 * HOUR)
+
+    server.start()
+
+    shards = server.configuration.topology.shards
+    assert {read_time(shard_marker(server.data, s.name)) for s in shards} == {last_run}
 
 
 @pytest.fixture
@@ -137,13 +177,12 @@ def shop():
 
 
 def wrap(shop, data):
-    context = shop.job_context()
-    (data / NUMBERS_TO_SKIP).write_text(str(context.store.now() - 24 * HOUR))
-    configuration = replace(context.configuration, data=data)
-    return SkippingStore(context.store, configuration, shop.environment, quiet())
+    store, marker = shop.job_context().store, data / NUMBERS_TO_SKIP
+    marker.write_text(str(store.now() - 24 * HOUR))
+    return SkippingStore(store, marker, shop.environment, quiet())
 
 
-def test_idle_shop_gets_new_numbers_and_a_notice_but_no_review(shop, tmp_path):
+def test_idle_shop_gets_new_numbers_and_a_notice(shop, tmp_path):
     before = shop.pay(shop.buy())
     (old,) = shop.documents(before)
     store = wrap(shop, tmp_path)
@@ -152,16 +191,31 @@ def test_idle_shop_gets_new_numbers_and_a_notice_but_no_review(shop, tmp_path):
     shop.run(3)
 
     after = shop.pay(shop.buy())
-    assert after["number"] == before["number"] + 101_001
+    assert after["number"] == before["number"] + 1_011
     assert old["number"] == "INV-1"
     assert shop.documents(after)[0]["number"].count("-") == 3
-    assert shop.staff("get_restore_review")["review"] is None
     notices = shop.groups["it"].query(lambda tables: owner_notices.oldest(tables, 9))
     (notice,) = (each for each in notices if each.kind == "numbers_skipped")
     mail = notice_mail(shop.settings, "ann@shop.test", [notice], is_brief=False)
     assert f"continue at {after['number']}," in repr(mail)
-    assert "numbers_warning" in shop.environment.setup_problems
+    assert "do not expire until" in repr(mail)
+    assert "restore_review" not in {each.kind for each in notices}
     assert not (tmp_path / NUMBERS_TO_SKIP).exists()
+
+
+@pytest.mark.parametrize(
+    ("hours", "gap"), [(-5, 1_000), (2, 1_030), (62, 1_090), (87_600, 100_000)]
+)
+def test_gap_follows_the_busiest_day(shop, hours, gap):
+    for orders in (1, 3, 2):
+        for _ in range(orders):
+            last = shop.pay(shop.buy())
+        shop.skip(24 * HOUR)
+    store = shop.job_context().store
+
+    shop.wait(store.propose(SkipNumbers(store.now() - hours * HOUR)))
+
+    assert shop.buy()["number"] == last["number"] + gap + 1
 
 
 def test_no_command_overtakes_the_skip(shop, tmp_path, monkeypatch):

@@ -81,7 +81,7 @@ def copy_before_upgrade(plan: ProcessPlan, announce: Callable[[str], None]) -> N
                 if _older_databases(data):
                     announce(f"no copy is kept, because {data / SKIP_NAME} exists")
                     go_back.disable_outdated(data, None)
-        elif _older_databases(data):
+        elif _needs_copy(data):
             with _locked(data):
                 shutil.rmtree(draft, ignore_errors=True)
                 try:
@@ -94,6 +94,19 @@ def copy_before_upgrade(plan: ProcessPlan, announce: Callable[[str], None]) -> N
             f"the shop's data from before the upgrade: {error}. The data is unchanged. "
             "Fix that and start again, or go on with the release that you ran before. "
             f"To upgrade with no way back, run: touch {data / SKIP_NAME}"
+        ) from None
+
+
+def _needs_copy(data: Path) -> bool:
+    """:raises StartError: if the files cannot tell, so that no upgrade is blamed."""
+    try:
+        return bool(_older_databases(data))
+    except ToolError as error:
+        free = shutil.disk_usage(data).free // 10**6
+        raise StartError(
+            f"cartnet has not started, because {error}. The data is unchanged, and its"
+            f" disk has {free:,} MB free. Make room if the disk is full, or else check"
+            " the file, and start again."
         ) from None
 
 

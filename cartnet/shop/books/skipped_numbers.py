@@ -1,4 +1,6 @@
-"""Skips order and invoice numbers that a shop may have used, without a review."""
+"""Skips the order and invoice numbers that another copy of a shop may have used."""
+
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -7,13 +9,18 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import Command
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books import series
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders.tables import InventoryCountersRow
+from cartnet.shop.restores import rules as reviews
+
+_DAY_SECONDS: Final = 86_400
+_BUSIEST_DAYS_PER_DAY: Final = 10
+_GAP_MAX: Final = 100_000
 
 
 class SkipNumbers(Command, frozen=True, tag="skip_numbers"):
-    """Leave a gap in the order numbers, end the invoice series, and tell the owner.
+    """Leave a gap in the order numbers, end the invoice series, and begin a review.
 
     :ivar last_run: The Unix time at which the shop last ran on this data. It may have
         sold from another copy of the data since.
@@ -26,15 +33,42 @@ class SkipNumbers(Command, frozen=True, tag="skip_numbers"):
 
 def skip_numbers(tables: Tables, index: int, now: int, command: SkipNumbers) -> None:
     wall_time = group.to_wall_time(tables, now)
+    counts = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
     next_order = skip_order_numbers(tables, wall_time - command.last_run)
     series.interrupt(tables, wall_time)
     details = {"last_run": str(command.last_run), "next_order": str(next_order)}
+    if old_rules.INTERRUPTION_REVIEWS.is_available(group.version(tables)):
+        review = replace(
+            reviews.new_review(wall_time, command.last_run),
+            last_number=counts.numbers,
+            next_number=next_order,
+            is_interruption=1,
+        )
+        details["ends_at"] = str(reviews.store(tables, review).ends_at)
     owner_notices.queue(tables, now, "numbers_skipped", str(index), details)
 
 
 def skip_order_numbers(tables: Tables, seconds: int) -> int:
     """Skip the numbers that a shop can use in some time, and return the next one."""
-    gap = ORDER_NUMBERS_SKIPPED_MIN + max(0, seconds) * ORDERS_PER_DAY_MAX // 86_400
+    gap = _gap(tables, max(0, seconds))
     counts = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
     tables.put(replace(counts, numbers=counts.numbers + gap))
     return counts.numbers + gap + 1
+
+
+def _gap(tables: Tables, seconds: int) -> int:
+    if not old_rules.INTERRUPTION_REVIEWS.is_available(group.version(tables)):
+        return ORDER_NUMBERS_SKIPPED_MIN + seconds * ORDERS_PER_DAY_MAX // _DAY_SECONDS
+    days = -(-seconds // _DAY_SECONDS)
+    missed = days * _BUSIEST_DAYS_PER_DAY * _orders_on_busiest_day(tables)
+    return min(ORDER_NUMBERS_SKIPPED_MIN + missed, _GAP_MAX)
+
+
+def _orders_on_busiest_day(tables: Tables) -> int:
+    tables.flush()
+    tables.cursor.execute(
+        "SELECT COUNT(*) FROM takings GROUP BY taken_at / ? ORDER BY 1 DESC LIMIT 1",
+        (_DAY_SECONDS,),
+    )
+    row = tables.cursor.fetchone()
+    return int(row[0]) if row else 0

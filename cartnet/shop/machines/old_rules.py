@@ -256,3 +256,6 @@ ERASED_UNMATCHED_REFERENCES: Final = Capability(versions.V16)
 
 REPEATED_ERASURE: Final = Capability(versions.V16)
 """An order that is anonymised a second time keeps its country and region."""
+
+INTERRUPTION_REVIEWS: Final = Capability(versions.V16)
+"""A long interruption begins a review, and skips numbers by the shop's busiest day."""

@@ -1,8 +1,11 @@
 """The table that records the latest restore, in the inventory and in every shard."""
 
+from typing import Annotated
+
 import msgspec
 
-from cartnet.replication.objects.layout import stored
+from cartnet.base import versions
+from cartnet.replication.objects.layout import Since, stored
 
 
 @stored("restore_review", "id", kept=True)
@@ -20,6 +23,8 @@ class RestoreReviewRow(msgspec.Struct, frozen=True, gc=False):
     :ivar last_order: In a shard, the log index of the last order to review.
     :ivar is_unreported: 1 in a shard that was recovered alone, until the inventory
         knows of that.
+    :ivar is_interruption: 1 if the shop was only off for long, and may have lost
+        nothing. Such a review does not keep apps from shipping.
     """
 
     id: int = 1
@@ -31,6 +36,7 @@ class RestoreReviewRow(msgspec.Struct, frozen=True, gc=False):
     next_number: int | None = None
     last_order: int = 0
     is_unreported: int = 0
+    is_interruption: Annotated[int, Since(versions.V16)] = 0
 
     def is_open(self, wall_time: int) -> bool:
         return not self.is_finished and wall_time < self.ends_at

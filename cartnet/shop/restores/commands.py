@@ -1,5 +1,6 @@
 """Log commands for the review of a restore. None needs an idempotency key."""
 
+from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
@@ -17,6 +18,18 @@ class ReportRecovery(Command, frozen=True, tag="report_recovery"):
     locks = (Lock.BOOKS,)
 
     review: RestoreReviewRow
+
+
+class ReviewInterruption(Command, frozen=True, tag="review_interruption"):
+    """Hold a shard's unpaid orders, before the inventory's review can reach it.
+
+    :ivar last_run: The Unix time at which the shop last ran on this data.
+    """
+
+    since = versions.V16
+    locks = (Lock.BOOKS, Lock.UNPAID_ORDERS)
+
+    last_run: int
 
 
 class FollowRestoreReview(Command, frozen=True, tag="follow_restore_review"):

@@ -2,6 +2,9 @@
 
 from typing import Final
 
+from msgspec.structs import replace
+
+from cartnet.replication.objects import group
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.machine import Part
@@ -11,6 +14,7 @@ from cartnet.shop.restores.commands import (
     FinishRestoreReview,
     FollowRestoreReview,
     ReportRecovery,
+    ReviewInterruption,
 )
 
 
@@ -28,6 +32,15 @@ def _follow(tables: Tables, index: int, now: int, command: FollowRestoreReview) 
     rules.follow(tables, now, command)
 
 
-SHARD: Final = Part((RestoreReviewRow,), (_follow,))
+def _review_interruption(
+    tables: Tables, index: int, now: int, command: ReviewInterruption
+) -> None:
+    wall_time = group.to_wall_time(tables, now)
+    review = rules.new_review(wall_time, command.last_run)
+    review = replace(review, is_unreported=1, is_interruption=1)
+    rules.begin_in_shard(tables, review, wall_time)
+
+
+SHARD: Final = Part((RestoreReviewRow,), (_follow, _review_interruption))
 
 INVENTORY: Final = Part((RestoreReviewRow,), (_finish, _report))

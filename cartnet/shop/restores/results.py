@@ -55,6 +55,9 @@ class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
         restore has undone any removals since ``lost_since``.
     :ivar refunds_due: The orders from before the restore that have a due refund, which
         staff may already have paid.
+    :ivar after_interruption: True if the shop was not restored, but off for over an
+        hour without a clean stop. It has then lost nothing, unless an old copy of its
+        server was put back.
     """
 
     began_at: int
@@ -67,6 +70,7 @@ class RestoreReview(msgspec.Struct, frozen=True, omit_defaults=True):
     missing_shards: tuple[str, ...]
     refunds_due: OrdersToReview
     access: tuple[Access, ...] | None = None
+    after_interruption: bool = False
 
 
 class OpenRestoreReview(msgspec.Struct, frozen=True):

@@ -54,6 +54,7 @@ class RestoreReviewRoutes:
                 tuple(shard.group.name for shard, found in answers if found is None),
                 _merge([each.refunds_due for each in lists if each]),
                 stored.access if staff.user == OPERATOR else None,
+                bool(row.is_interruption),
             )
         )
 

@@ -47,8 +47,16 @@ def _succeed(
     if earlier is None:
         return review
     if earlier.is_open(review.began_at):
-        review = replace(review, lost_since=min(earlier.lost_since, review.lost_since))
+        review = _add_losses(review, earlier)
     return replace(review, began_at=max(review.began_at, earlier.began_at + 1))
+
+
+def _add_losses(review: RestoreReviewRow, other: RestoreReviewRow) -> RestoreReviewRow:
+    return replace(
+        review,
+        lost_since=min(review.lost_since, other.lost_since),
+        is_interruption=min(review.is_interruption, other.is_interruption),
+    )
 
 
 # --- The inventory -------------------------------------------------------------------
@@ -64,18 +72,24 @@ def begin(
     if not is_supported(tables):
         return review
     now = group.time_at(tables, review.began_at)
+    review = store(tables, review)
+    for unsent in tables.select(owner_notices.OwnerNoticeRow, "kind = ?", _NOTICE):
+        tables.remove(unsent)
+    details = {"ends_at": str(review.ends_at)}
+    if not is_certain or review.is_interruption:
+        details["cause"] = "database"
+    owner_notices.queue(tables, now, _NOTICE, str(review.began_at), details)
+    return review
+
+
+def store(tables: Tables, review: RestoreReviewRow) -> RestoreReviewRow:
+    """Make a review the shop's latest, without a mail, and return it as stored."""
     earlier = latest(tables)
     review = _succeed(earlier, review)
     if earlier and earlier.next_number == (review.last_number or 0) + 1:
         # No order was placed between the two gaps, so they are one.
         review = replace(review, last_number=earlier.last_number)
     tables.put(review)
-    for unsent in tables.select(owner_notices.OwnerNoticeRow, "kind = ?", _NOTICE):
-        tables.remove(unsent)
-    details = {"ends_at": str(review.ends_at)}
-    if not is_certain:
-        details["cause"] = "database"
-    owner_notices.queue(tables, now, _NOTICE, str(review.began_at), details)
     return review
 
 
@@ -87,9 +101,8 @@ def report_recovery(
     if review is None or not review.is_open(group.to_wall_time(tables, now)):
         return begin(tables, replace(shard, last_order=0, is_unreported=0))
     review = replace(
-        review,
+        _add_losses(review, shard),
         began_at=max(review.began_at, shard.began_at),
-        lost_since=min(review.lost_since, shard.lost_since),
         ends_at=max(review.ends_at, shard.ends_at),
     )
     tables.put(review)

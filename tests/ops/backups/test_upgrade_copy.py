@@ -189,8 +189,9 @@ def test_database_on_another_disk(server, tmp_path_factory):
 
 def test_unreadable_database_stops_the_start(server):
     (server.data / "s2r0.db").mkdir()
-    with pytest.raises(StartError, match=r"s2r0\.db cannot be read"):
+    with pytest.raises(StartError, match=r"s2r0\.db cannot be read.+MB free") as raised:
         server.start()
+    assert "upgrade" not in str(raised.value).replace(str(server.data), "")
     assert server.copies() == []
 
 

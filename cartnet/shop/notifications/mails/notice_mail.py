@@ -157,6 +157,12 @@ def _describe_skipped_numbers(shop: SettingsCache, details: _Details) -> Iterato
         f" number is used twice, order numbers continue at {details['next_order']}, and"
         " the next invoice begins a new series."
     )
+    if ends_at := details.get("ends_at"):
+        yield (
+            "Older unpaid orders may have been paid meanwhile. They do not expire until"
+            " you finish the review in the console, or until"
+            f" {format_time(shop, int(ends_at))}."
+        )
 
 
 def _describe_sale_price(shop: SettingsCache, details: _Details) -> Iterator[str]:

@@ -37,7 +37,8 @@ class HoldReader:
         self._last_reviewed = 0
         if rows:
             self._flagged = flags.find_flagged(tables, [row.log_index for row in rows])
-            if (review := tables.get(RestoreReviewRow, 1)) and review.is_open(now):
+            review = tables.get(RestoreReviewRow, 1)
+            if review and review.is_open(now) and not review.is_interruption:
                 self._last_reviewed = review.last_order
 
     def add_to(self, row: OrderRow, order: Order) -> Order:

@@ -162,6 +162,14 @@ export class RestoreReview {
     return h(
       "div",
       { class: "card card-pad stack-s" },
+      review.after_interruption &&
+        h(
+          "p",
+          {},
+          "The shop was off for over an hour without a clean stop. If its server was simply off, ",
+          "nothing is lost, and you can finish this review. If an old copy of the server was put ",
+          "back, ask whoever runs it to restore the latest backup.",
+        ),
       h(
         "p",
         {},
