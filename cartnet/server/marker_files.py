@@ -1,6 +1,7 @@
 """The files by which a start recognises an old copy of the data folder."""
 
 import importlib
+import os
 from collections.abc import Iterable
 from contextlib import closing, suppress
 from pathlib import Path
@@ -20,12 +21,10 @@ RUNNING: Final = "running"
 NUMBERS_TO_SKIP: Final = "numbers-to-skip"
 """The name that :data:`RUNNING` gets until the inventory has skipped its numbers."""
 
-_INTERRUPTED: Final = ".interrupted"
-
 
 def shard_marker(data: Path, shard: str) -> Path:
-    """Return the copy of :data:`NUMBERS_TO_SKIP` that waits for a shard's review."""
-    return data / f"{shard}{_INTERRUPTED}"
+    """Return the file that has the time of :data:`NUMBERS_TO_SKIP` for one shard."""
+    return data / f"{shard}.interrupted"
 
 
 def write_durably(path: Path, data: bytes) -> None:
@@ -37,12 +36,19 @@ def write_durably(path: Path, data: bytes) -> None:
     sync_folder(path.parent)
 
 
+def write_time_without_room(path: Path, time: int) -> None:
+    """Store a time as the date of an empty file, which works on a full disk too."""
+    path.write_bytes(b"")
+    os.utime(path, (time, time))
+    sync_folder(path.parent)
+
+
 def read_time(path: Path) -> int | None:
     """Return the time in a marker file, or None if there is no such file."""
     with suppress(OSError):
         try:
             return int(path.read_bytes())
-        except ValueError:  # A power cut or a copy has damaged it.
+        except ValueError:  # It is empty, or a power cut or a copy has damaged it.
             return int(path.stat().st_mtime)
     return None
 

@@ -30,6 +30,7 @@ from cartnet.server.marker_files import (
     read_time,
     shard_marker,
     write_durably,
+    write_time_without_room,
 )
 from cartnet.shop.books.skipped_numbers import SkipNumbers
 from cartnet.shop.jobs.base import POLL_SECONDS
@@ -95,15 +96,15 @@ class RunRecorder(PeriodicCheck):
             is_long = last_run is not None and now - last_run > INTERRUPTION_SECONDS_MAX
             if is_long and not is_compared and not self._pending.exists():
                 self._running.rename(self._pending)
+            if (last_run := read_time(self._pending)) is not None:
+                for marker in self._shard_markers:
+                    write_time_without_room(marker, last_run)
 
     def begin(self) -> None:
         """Record that the shop runs."""
         if not self._is_single:
             return
         try:
-            if (last_run := read_time(self._pending)) is not None:
-                for marker in self._shard_markers:
-                    write_durably(marker, _encode_time(last_run))
             write_durably(self._running, _encode_time(self._environment.wall()))
         except OSError as error:  # A full disk must not stop the start.
             if not self._has_warned:

@@ -85,10 +85,12 @@ def describe(module, path, info, hint=None):
                 if since[field.name] > FROZEN and field.required:
                     yield f"{path}.{field.name} is new, but has no default"
             fields = [each for each in info.fields if since[each.name] <= FROZEN]
-            # Settings are encoded by a function that leaves out newer defaults.
+            # Settings are encoded by a function that leaves out newer defaults. A
+            # review is stored by column, and an older process ignores unknown fields.
+            is_exempt = path == "Settings" or struct.__name__ == "RestoreReviewRow"
             new = [e for e in msgspec.structs.fields(struct) if since[e.name] > FROZEN]
             has_default = any(each.default is not msgspec.UNSET for each in new)
-            if has_default and not omits and path != "Settings":
+            if has_default and not omits and not is_exempt:
                 yield f"{path} encodes the defaults of its new fields"
             for place, field in enumerate(fields):
                 name = f"{path}.{field.encode_name}"

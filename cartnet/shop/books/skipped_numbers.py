@@ -1,5 +1,6 @@
 """Skips the order and invoice numbers that another copy of a shop may have used."""
 
+import math
 from typing import Final
 
 from msgspec.structs import replace
@@ -34,7 +35,8 @@ class SkipNumbers(Command, frozen=True, tag="skip_numbers"):
 def skip_numbers(tables: Tables, index: int, now: int, command: SkipNumbers) -> None:
     wall_time = group.to_wall_time(tables, now)
     counts = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
-    next_order = skip_order_numbers(tables, wall_time - command.last_run)
+    gap = gap_after_interruption(tables, wall_time - command.last_run)
+    next_order = skip_order_numbers(tables, gap)
     series.interrupt(tables, wall_time)
     details = {"last_run": str(command.last_run), "next_order": str(next_order)}
     if old_rules.INTERRUPTION_REVIEWS.is_available(group.version(tables)):
@@ -48,18 +50,24 @@ def skip_numbers(tables: Tables, index: int, now: int, command: SkipNumbers) -> 
     owner_notices.queue(tables, now, "numbers_skipped", str(index), details)
 
 
-def skip_order_numbers(tables: Tables, seconds: int) -> int:
-    """Skip the numbers that a shop can use in some time, and return the next one."""
-    gap = _gap(tables, max(0, seconds))
+def skip_order_numbers(tables: Tables, gap: int) -> int:
+    """Skip some order numbers, and return the next one."""
     counts = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
     tables.put(replace(counts, numbers=counts.numbers + gap))
     return counts.numbers + gap + 1
 
 
-def _gap(tables: Tables, seconds: int) -> int:
+def gap_after_restore(seconds: int) -> int:
+    """Return how many order numbers any shop can have used in some time."""
+    used = max(0, seconds) * ORDERS_PER_DAY_MAX // _DAY_SECONDS
+    return ORDER_NUMBERS_SKIPPED_MIN + used
+
+
+def gap_after_interruption(tables: Tables, seconds: int) -> int:
+    """Return how many order numbers this shop is likely to need in some time."""
     if not old_rules.INTERRUPTION_REVIEWS.is_available(group.version(tables)):
-        return ORDER_NUMBERS_SKIPPED_MIN + seconds * ORDERS_PER_DAY_MAX // _DAY_SECONDS
-    days = -(-seconds // _DAY_SECONDS)
+        return gap_after_restore(seconds)
+    days = math.ceil(max(0, seconds) / _DAY_SECONDS)
     missed = days * _BUSIEST_DAYS_PER_DAY * _orders_on_busiest_day(tables)
     return min(ORDER_NUMBERS_SKIPPED_MIN + missed, _GAP_MAX)
 

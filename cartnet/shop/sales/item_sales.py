@@ -53,10 +53,11 @@ def _due_changes(tables: Tables, now: int) -> list[tuple[ItemRow, ItemRow]]:
         row.item for due in _DUE for row in tables.select(ItemRow, due, at, STEP_ITEMS)
     }
     rows = view.get_many(tables, sorted(ids))
-    return [(old, new) for old in rows if (new := _row_at(old, at)) != old]
+    return [(old, new) for old in rows if (new := row_at(old, at)) != old]
 
 
-def _row_at(row: ItemRow, time: int) -> ItemRow:
+def row_at(row: ItemRow, time: int) -> ItemRow:
+    """Return an item as its own sale and its drop leave it at a Unix time."""
     if row.available_from and row.available_from <= time:
         row = replace(row, available_from=None)
     return fields.with_sale_at(row, time)

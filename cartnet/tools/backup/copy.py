@@ -27,7 +27,11 @@ from cartnet.server.marker_files import (
     read_time,
     write_durably,
 )
-from cartnet.shop.books.skipped_numbers import skip_order_numbers
+from cartnet.shop.books.skipped_numbers import (
+    gap_after_interruption,
+    gap_after_restore,
+    skip_order_numbers,
+)
 from cartnet.tools.backup.database import (
     database_destination,
     open_shop,
@@ -124,7 +128,9 @@ def into_database(
         # With the marker, an earlier copy may already have continued the numbers.
         last_run = read_time(configuration.data / NUMBERS_TO_SKIP)
         if last_run is not None:
-            notes.append(_skip_orders(shop, read_clock(url) - last_run))
+            seconds = read_clock(url) - last_run
+            gap = gap_after_interruption(shop.inventory.objects, seconds)
+            notes.append(_skip_orders(shop, gap))
         if is_running or last_run is not None:
             notes += interrupt_invoice_series(shop.inventory, read_clock(url))
         return notes
@@ -141,9 +147,9 @@ def into_database(
     return f"{summary}\n{note}"
 
 
-def _skip_orders(shop: ShopCopy, seconds: int) -> str:
+def _skip_orders(shop: ShopCopy, gap: int) -> str:
     """Skip the order numbers that another copy may have used, and return a warning."""
-    number = skip_order_numbers(shop.inventory.objects, seconds)
+    number = skip_order_numbers(shop.inventory.objects, gap)
     shop.inventory.objects.flush()
     return f"Warning: so that no order number is used again, the next one is {number}."
 
@@ -198,7 +204,9 @@ def into_files(
             # The database may have been copied or restored since cartnet last ran. No
             # server has then had the chance to skip numbers.
             seconds = database.outdated_seconds()
-        notes = [] if seconds is None else [_skip_orders(shop, seconds)]
+        notes = (
+            [] if seconds is None else [_skip_orders(shop, gap_after_restore(seconds))]
+        )
         if is_running or seconds is not None:
             notes += interrupt_invoice_series(shop.inventory, now)
         return notes

@@ -30,7 +30,7 @@ from cartnet.shop.refunds.reconciliation import describe_lines
 from cartnet.shop.refunds.results import RefundedLine
 from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.withdrawals.tables import WithdrawalRow
-from cartnet.tools.backup.dropped_edits import find_lost_edits
+from cartnet.tools.backup.dropped_edits import find_lost_edits, has_later_catalogue
 from cartnet.tools.backup.dropped_report import STOCK_DIFFERENCE, Loss
 
 _KINDS: Final = {
@@ -118,7 +118,8 @@ class _Comparison:
             if group.kind == "shard":
                 yield from self._find_order_losses(group.name)
         yield from self._find_unmatched_payment_losses()
-        yield from self._find_stock_losses()
+        if self._is_copy or has_later_catalogue(self._old, self._new):
+            yield from self._find_stock_losses()
         if not self._is_copy:  # The versions of a copy's rows cannot be compared.
             yield from find_lost_edits(self._old, self._new)
         for row in self._added(WithdrawalRow, "withdrawal"):

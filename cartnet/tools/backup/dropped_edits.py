@@ -13,8 +13,9 @@ from msgspec.structs import asdict
 from cartnet.ops.backups.archive import BackupReader
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.accounts.tables import AccountRow
-from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
+from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow, ReloadRow
 from cartnet.shop.machines.revocations import RevocationRow, hash_subject
+from cartnet.shop.sales.item_sales import row_at
 from cartnet.shop.sessions.users import is_guest
 from cartnet.shop.settings.tables import SettingsRow
 from cartnet.tools.backup.dropped_report import Loss
@@ -28,8 +29,20 @@ _BOOKKEEPING: Final = frozenset(
 def find_lost_edits(old: BackupReader, new: BackupReader) -> Iterator[Loss]:
     """Yield the settings, items and accounts that only ``new`` has."""
     yield from _find_settings(old, new)
-    yield from _find_items(old, new)
+    if has_later_catalogue(old, new):
+        yield from _find_items(old, new)
     yield from _find_accounts(old, new)
+
+
+def has_later_catalogue(old: BackupReader, new: BackupReader) -> bool:
+    return _catalogue_revision(new) > _catalogue_revision(old)
+
+
+def _catalogue_revision(backup: BackupReader) -> int:
+    # An import job resets its items' revisions, and records a reload instead.
+    items = (row.revision for row in backup.read(ItemRow, INVENTORY))
+    reloads = (row.revision for row in backup.read(ReloadRow, INVENTORY))
+    return max((*items, *reloads), default=0)
 
 
 def _find_settings(old: BackupReader, new: BackupReader) -> Iterator[Loss]:
@@ -52,14 +65,14 @@ def _find_items(old: BackupReader, new: BackupReader) -> Iterator[Loss]:
         if (earlier := known.get(row.item)) is None:
             if not row.removed:
                 yield Loss("new item", row.item)
-        elif row.revision > earlier.revision:
-            changed = _differing_keys(asdict(earlier), asdict(row)) - _BOOKKEEPING
-            if old_texts.get(row.item) != new_texts.get(row.item):
-                changed.add("description")
-            if changed:
-                yield Loss(
-                    "item change", f"of {row.item}: {', '.join(sorted(changed))}"
-                )
+            continue
+        # The restored shop starts and ends the scheduled sales again by itself.
+        values = (asdict(row_at(each, new.contents.made_at)) for each in (earlier, row))
+        changed = _differing_keys(*values) - _BOOKKEEPING
+        if old_texts.get(row.item) != new_texts.get(row.item):
+            changed.add("description")
+        if changed:
+            yield Loss("item change", f"of {row.item}: {', '.join(sorted(changed))}")
 
 
 def _find_accounts(old: BackupReader, new: BackupReader) -> Iterator[Loss]:

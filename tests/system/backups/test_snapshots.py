@@ -6,8 +6,9 @@ import shlex
 import shutil
 import signal
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from itertools import chain
 from random import Random
 from threading import Event
@@ -463,6 +464,45 @@ def test_old_snapshot_repeats_no_number_while_the_bucket_is_silent(shop, groups,
         )
         cluster.kill("all")
         run_tool(cluster, "check")
+
+
+@LAYOUTS
+def test_order_that_fell_due_during_an_interruption_waits_for_the_review(shop, groups):
+    with shop(groups) as cluster:
+        cluster.warnings.append(r"warning  The shop was off for over an hour .+\n")
+        cluster.start_all()
+        with bookkeeper(cluster) as staff:
+            staff.open_shop()
+            staff.change_settings(
+                payment_methods=[], payment="outside", payment_minutes=1
+            )
+            eventually(lambda: staff.buy()["pay_by"] < time.time() + 61, "the setting")
+            order = staff.buy()
+        cluster.kill("all")
+        let_two_hours_pass(cluster)
+        time.sleep(max(0, order["pay_by"] + 1 - time.time()))
+
+        with unreachable_bucket(cluster), ExitStack() as stack:
+            cluster.start_all()
+            staff = stack.enter_context(bookkeeper(cluster))
+
+            def status():
+                return staff.staff("get_order", order=order["id"])["status"]
+
+            def listed_orders():
+                unpaid = staff.staff("get_restore_review")["review"]["unpaid"]
+                return [each["id"] for each in unpaid["orders"]]
+
+            eventually(lambda: order["id"] in listed_orders(), "the review")
+            assert status() == "unpaid"
+            assert staff.buy()["number"] < 2_000
+
+            def finish():  # A shard's own report can begin the review again.
+                staff.staff("finish_restore_review")
+                return status() == "cancelled"
+
+            eventually(finish, "the expiry")
+            cluster.kill("all")
 
 
 def test_long_power_cut_changes_nothing_if_the_bucket_answers(shop):

@@ -153,6 +153,7 @@ def test_items_and_accounts_count_only_if_they_are_later(shop, tmp_path):
     shop.ask("create_guest")
     shop.staff("put_item", item="vase", name="Vase", price=1, stock=0)
     shop.staff("change_item", item="mug", description="Blue")
+    shop.staff("change_item", item="book", stock=shop.stock("book") + 12)
     shop.change_settings(withdrawal=True)
 
     assert dropped_since(shop, earlier) == [
@@ -160,8 +161,18 @@ def test_items_and_accounts_count_only_if_they_are_later(shop, tmp_path):
         "new account eve",
         "new item vase",
         "setting withdrawal",
+        "stock change of item book, +12",
     ]
     assert find_losses(tmp_path / "latest", earlier) == set()
+
+
+def test_a_renamed_category_is_listed_although_it_resets_revisions(shop, tmp_path):
+    shop.staff("change_item", item="mug", category="Cups")
+    kept = back_up(shop, tmp_path / "kept")
+
+    shop.staff("rename_category", category="Cups", to="Mugs")
+
+    assert dropped_since(shop, kept) == ["item change of mug: category"]
 
 
 def test_a_backup_without_credentials_opens_no_order(shop, tmp_path):
