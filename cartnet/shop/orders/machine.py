@@ -170,10 +170,10 @@ def _deliver_if_visible(
     tables: Tables, index: int, now: int, command: MarkOrder | ShipOrder
 ) -> CommandResult | None:
     """Hide other orders from a packer. Even a stored outcome would return the order."""
-    if command.as_packer:
-        order = orders.by_id(tables, command.order)
-        if order is None or not packing.is_changeable(tables, now, order):
-            return fulfilment.UNKNOWN
+    order = orders.by_id(tables, command.order) if command.as_packer else None
+    if order is not None and not packing.is_changeable(tables, now, order):
+        # Like every refusal of staff, it writes any due documents. Old logs rely on it.
+        return invoicing.write_due(tables, index, now, order, fulfilment.UNKNOWN)
     return _deliver(tables, index, now, command)
 
 

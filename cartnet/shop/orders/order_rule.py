@@ -72,12 +72,14 @@ def order_rule(
                 return wait or change(tables, index, now, order, command)
 
             result: CommandResult | None
-            if keyed:
+            if keyed:  # A stored outcome is returned even while the order is busy.
                 result = idempotency.apply_staff_command(
                     tables, index, now, command, command.by, apply
                 ) or orders.to_response(tables, orders.reload(tables, order))
+            elif wait := waits_for.check(tables, order):
+                return wait
             else:
-                result = apply()
+                result = change(tables, index, now, order, command)
             if not writes_documents:
                 return result
             return invoicing.write_due(tables, index, now, order, result or NoResult())
