@@ -132,7 +132,13 @@ class OrderFeedReader(WorkloadClient):
             each | {"by": "customer"} if each.get("by") == user else each
             for each in order.get("changes", ())
         ]
+        if "state" in order:  # The actions follow the current holds.
+            order["state"] = _without(order["state"], frozenset({"actions"}))
         known = self.events.setdefault(offset, order)
+        # A process without versions.ORDER_STATE leaves the state out.
+        if state := known.get("state") or order.get("state"):
+            known.setdefault("state", state)
+            order.setdefault("state", state)
         # An order from before the settings were saved may have no currency. It then
         # gets the first one that the shop names, though a stale replica still omits it.
         currency = known.get("currency") or order.get("currency")
