@@ -39,7 +39,6 @@ from cartnet.shop.orders.holds.flags import OrderFlagsRow
 from cartnet.shop.orders.holds.sync import sync
 from cartnet.shop.orders.move_to_cart import move_to_cart
 from cartnet.shop.orders.order_rule import NOTHING, SWAP_AND_STEP, order_rule
-from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.steps import planner
 from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
@@ -50,7 +49,7 @@ from cartnet.shop.orders.tables import (
     PaymentRow,
     ShardCountersRow,
 )
-from cartnet.shop.refunds import moves, restocks
+from cartnet.shop.refunds import moves
 from cartnet.shop.refunds.commands import MovePayment, RefundOrder
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 
@@ -147,17 +146,13 @@ def _confirm_refund(
     return fulfilment.confirm_refund(tables, now, order, command)
 
 
-def _refund_and_restock(
-    tables: Tables, index: int, now: int, command: RefundOrder
-) -> CommandResult | None:
-    """Refund an order. Even a retry returns the restock that has yet to finish."""
-    result = _refund(tables, index, now, command)
-    if isinstance(result, Order) and (order := orders.by_id(tables, result.id)):
-        return restocks.find_pending(tables, order) or result
-    return result
-
-
-@_staff_rule
+@order_rule(
+    waits_for=SWAP_AND_STEP,
+    keyed=True,
+    writes_documents=True,
+    if_missing=fulfilment.UNKNOWN,
+    respond=orders.response_or_saga,  # Even a retry returns an unfinished restock.
+)
 def _refund(
     tables: Tables, index: int, now: int, order: OrderRow, command: RefundOrder
 ) -> CommandRejected | None:
@@ -247,7 +242,7 @@ SHARD: Final = Part(
         _cancel_or_pay,
         _change,
         _confirm_refund,
-        _refund_and_restock,
+        _refund,
         _deliver_if_visible,
         _expire,
         _store_legacy_documents,

@@ -45,17 +45,19 @@ def order_rule(
     keyed: bool,
     writes_documents: bool,
     if_missing: CommandResult | None,
+    respond: Callable[[Tables, OrderRow], CommandResult] = orders.to_response,
 ) -> Callable[[Change], Rule]:
     """Turn a change of the order ``command.order`` into a rule.
 
     The rule finds the order, returns any stored outcome, waits, applies the change,
-    stores the outcome, and writes the documents that are due. No argument has a
-    default, because each is a decision, and old logs must replay with the same one.
+    stores the outcome, and writes the documents that are due. Only ``respond`` has a
+    default. The others are decisions, and old logs must replay with the same ones.
 
     :param keyed: Whether it is a change by staff whose idempotency key stores the
         outcome. The change then returns only a rejection or None, and the rule responds
         with the order.
     :param if_missing: The result if the order does not exist.
+    :param respond: Builds a keyed rule's response from the changed order.
     """
 
     def decorate(change: Change) -> Rule:
@@ -75,7 +77,7 @@ def order_rule(
             if keyed:  # A stored outcome is returned even while the order is busy.
                 result = idempotency.apply_staff_command(
                     tables, index, now, command, command.by, apply
-                ) or orders.to_response(tables, orders.reload(tables, order))
+                ) or respond(tables, orders.reload(tables, order))
             elif wait := waits_for.check(tables, order):
                 return wait
             else:
