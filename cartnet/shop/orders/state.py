@@ -7,7 +7,7 @@ a gate. Rules use the properties in :mod:`cartnet.shop.orders.stages`.
 from collections.abc import Iterator
 from typing import Final
 
-from cartnet.shop.orders.holds.kinds import holds_of
+from cartnet.shop.orders.holds.kinds import is_blocked
 from cartnet.shop.orders.links import link_of
 from cartnet.shop.orders.results import Order, OrderState, PaymentStatus
 
@@ -110,7 +110,7 @@ def _list_staff_actions(order: Order) -> Iterator[str]:
         yield "confirm_payment"
     if stage == "unpaid":
         yield "extend_payment"
-    if order.is_in_packing and all(h.level != "blocked" for h in holds_of(order)):
+    if order.is_in_packing and not is_blocked(order):
         yield "pack" if stage == "open" else "unpack"
         yield "ship"
     method = order.shipping_method

@@ -195,7 +195,8 @@ def test_an_argument_that_needs_a_format_waits_for_it_and_shuts_nobody_out(value
 
     error = dispatch(OLD, given, call).value
 
-    assert (error.code, error.details) == ("unavailable", {"upgrading": True})
+    assert error.code == "unavailable"
+    assert error.details == {"upgrading": True, "argument": "if_empty"}
     assert "omit the condition" in error.message
     assert dispatch(OLD, {}, call).get("if_empty") is None
     assert dispatch(NEW, given, call) == given

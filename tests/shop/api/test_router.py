@@ -337,6 +337,7 @@ class CartTests(RouterTestCase):
         self.assertEqual(
             self.ask("get_order", {"order": "o1"}, session="s1.token"), ORDER
         )
+        self.shard.answer = lambda request: ok(orders=[ORDER], next=None)
         self.ask("list_orders", {"limit": 5}, session="s1.token")
         keys = [request.get("key") for request in self.shard.requests]
         self.assertTrue(keys[0])

@@ -214,7 +214,9 @@ def find_holds(
     return tuple(sorted(holds, key=lambda hold: _LEVELS.index(hold.level)))
 
 
-def holds_of(order: Order) -> tuple[ShippingHold, ...]:
+def holds_of(
+    order: Order, kinds: Iterable[Kind] | None = None
+) -> tuple[ShippingHold, ...]:
     """Return the holds of an order that a shard has sent.
 
     A command's result lacks the list. The holds are then derived from the other
@@ -222,4 +224,11 @@ def holds_of(order: Order) -> tuple[ShippingHold, ...]:
     """
     if order.shipping_holds is not None:
         return order.shipping_holds
-    return find_holds(order, Circumstances(order.exchange_problem is not None), KINDS)
+    known = Circumstances(order.exchange_problem is not None)
+    return find_holds(order, known, KINDS if kinds is None else kinds)
+
+
+def is_blocked(order: Order) -> bool:
+    """Return whether an order that a shard has sent has a hold that stops staff."""
+    blocking = (kind for kind in KINDS if kind.level == "blocked")
+    return any(hold.level == "blocked" for hold in holds_of(order, blocking))
