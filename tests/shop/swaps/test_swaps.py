@@ -9,7 +9,7 @@ from tests.shop.swaps.shop import kinds, quantities, units
 
 pytestmark = pytest.mark.standard
 
-CHANGED = ("lines", "changes", "documents", "at_checkout", "shipping_holds")
+CHANGED = ("lines", "state", "changes", "documents", "at_checkout", "shipping_holds")
 
 
 def unchanged_part(order):
@@ -27,6 +27,7 @@ def test_only_the_goods_change(shop):
     swapped = shop.swap(order, note="As you asked")
 
     assert unchanged_part(swapped) == unchanged_part(order)
+    assert swapped["state"] == order["state"] | {"to_ship": {"L": 1, "book": 1}}
     shirt, book = order["lines"]
     assert swapped["lines"] == [
         shirt | {"item": "L", "name": "Shirt L", "slot": 500},
