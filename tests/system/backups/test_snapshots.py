@@ -496,6 +496,8 @@ def test_order_that_fell_due_during_an_interruption_waits_for_the_review(shop, g
             eventually(lambda: order["id"] in listed_orders(), "the review")
             assert status() == "unpaid"
             assert staff.buy()["number"] < 2_000
+            warning = "numbers_warning", ""
+            eventually(lambda: warning in listed(cluster), "the warning", 0.2)
 
             def finish():  # A shard's own report can begin the review again.
                 staff.staff("finish_restore_review")
