@@ -4,6 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import UNREPLICATED, ShopHelper, open_browsers
+from tests.browser.keyboard import focus
 from tests.browser.operator_page import open_page
 from tests.browser.orders.new_order_page import (
     create,
@@ -68,7 +69,7 @@ def test_a_percentage_follows_until_staff_type_a_discount(browsers, shop):
     expect(field(page, "Percentage off")).to_have_value("10")
     field(line(page, "Bag"), "Quantity").fill("2")
     expect(create_button(page, "44.42")).to_be_visible()
-    field(page, "Add a product").first.focus()
+    focus(field(page, "Add a product").first)
     scan(page, "TEA")
     expect(field(line(page, "Bag"), "Line discount")).to_have_value("4.38")
 
