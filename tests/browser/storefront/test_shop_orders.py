@@ -335,7 +335,8 @@ def test_order_not_paid_in_time(browsers: Browsers, shop: ShopHelper) -> None:
             "note": None,
         }
         override = {**placed, "status": "cancelled", "changes": [cancellation]}
-        route.fulfill(json=override)
+        state = {"stage": "cancelled", "payment": "none"}
+        route.fulfill(json=override | {"state": state})
 
     page.route("**/api/v1/orders/*", expired)
     expect(page.get_by_text("The payment deadline has passed")).to_be_visible()
