@@ -307,11 +307,21 @@ ROBIN: Final = {
     "email": "robin@example.org",
     "address": "Lange Gasse 3\n8001 Zürich",
 }
-UNPAID: Final = {"status": "unpaid", "tax": 513}
+UNPAID: Final = {
+    "status": "unpaid",
+    "tax": 513,
+    "state": {
+        "stage": "unpaid",
+        "payment": "awaited",
+        "to_pay": 6850,
+        "actions": ["pay", "cancel"],
+    },
+}
 RETURNED: Final = {
     "status": "cancelled",
     "delivery": "returned",
     "payment": {"amount": 6850, "reference": "TX 1", "refund": "due"},
+    "state": {"stage": "cancelled", "has_left": True, "payment": "paid"},
 }
 TRANSFER: Final = "Lamps & Co, 8001 Zürich\nIBAN CH93 0076 2011 6238 5295 7"
 SHORTAGE: Final = {"shortages": [{"item": "MUG-350", "wanted": 9, "stock": 4}]}

@@ -222,6 +222,7 @@ def fulfil_order(call: Client, shop: Bookshop) -> None:
     exchange = call("quote_exchange", id=sold, returned=mug, lines=mug)
     call("create_order", **exchange["arguments"])
     call("get_order_copy", id=sold)
+    call("draft_order", copy=sold, lines=mug)
     placed = shop.buy()
     order = placed["id"]
     call("extend_payment", id=order, pay_by=placed["pay_by"] + 3600)
