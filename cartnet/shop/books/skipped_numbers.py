@@ -16,8 +16,12 @@ from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.shop.restores import rules as reviews
 
 _DAY_SECONDS: Final = 86_400
+
 _BUSIEST_DAYS_PER_DAY: Final = 10
+"""Each missed day may have had this many times the orders of the busiest day so far."""
+
 _GAP_MAX: Final = 100_000
+"""Without this limit, a wrong clock would skip millions of numbers."""
 
 
 class SkipNumbers(Command, frozen=True, tag="skip_numbers"):

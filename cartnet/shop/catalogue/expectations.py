@@ -70,7 +70,7 @@ def _is_hidden_by_sale(row: ItemRow | None) -> bool:
 def _expect_free_positions(
     tables: Tables, changes: dict[str, ItemChange]
 ) -> Iterator[Expectation]:
-    """Expect that no other item has one of the positions that are being given."""
+    """Yield a conflict for each other item that already has a requested position."""
     given = {change.position for change in changes.values() if change.position}
     for row in view.positioned(tables):
         change = changes.get(row.item)

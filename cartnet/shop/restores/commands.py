@@ -21,7 +21,9 @@ class ReportRecovery(Command, frozen=True, tag="report_recovery"):
 
 
 class ReviewInterruption(Command, frozen=True, tag="review_interruption"):
-    """Hold a shard's unpaid orders, before the inventory's review can reach it.
+    """Keep a shard's unpaid orders from expiring after a long interruption.
+
+    The shard cannot wait for the inventory's review, which would arrive too late.
 
     :ivar last_run: The Unix time at which the shop last ran on this data.
     """

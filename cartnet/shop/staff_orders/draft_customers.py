@@ -12,9 +12,10 @@ ADDRESS_SETS_MAX: Final = 6
 
 
 def trust_in(order: Order) -> int:
-    """Return 2 if an order is paid or shipped, 0 if it is cancelled, and otherwise 1.
+    """Rank how likely an order's details are the customer's own, from 0 to 2.
 
-    Anybody can order under another's email address, but is unlikely to pay.
+    Anybody can order under another's email address, but is unlikely to pay. So a paid
+    or shipped order ranks highest, and a cancelled one lowest.
     """
     if order.has_left or is_sale(order):
         return 2

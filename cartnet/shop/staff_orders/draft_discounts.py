@@ -37,7 +37,7 @@ class CarriedDiscount(NamedTuple):
         return {item: min(self.shares[item], value) for item, value in kept.items()}
 
     def _is_in_proportion(self) -> bool:
-        """Return whether the shares are one amount's, apart from any rounding."""
+        """Return whether the discount is split over the lines by their prices."""
         even = _spread(sum(self.shares.values()), self.values)
         return all(abs(even[item] - self.shares[item]) <= 1 for item in even)
 

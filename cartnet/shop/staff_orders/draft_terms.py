@@ -82,7 +82,7 @@ class Terms:
         return methods_serving(self.settings, place)
 
     def choose_delivery(self, arguments: Arguments, chosen: DraftArgs) -> None:
-        """Replace a draft's delivery with the parts of it that staff have chosen."""
+        """Put the address, method or handover that staff have chosen into a draft."""
         if chosen.address is not None:
             arguments["address"] = chosen.address
         if chosen.shipping_method is not None:
