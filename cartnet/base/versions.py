@@ -114,5 +114,14 @@ ORDER_STATE: Final = Capability(V16)
 EXPECTED_VALUES: Final = Capability(V16)
 """``change_items`` and ``correct_order`` take the argument ``expected``."""
 
+LOGIN_BY_ADDRESS: Final = Capability(V16)
+"""A shard finds the accounts with an email address, and checks their passwords."""
+
+SETTLED_OWNERS: Final = Capability(V16)
+"""A shard finds the orders that release 0.14.0 gave away for their private link."""
+
+COMMON_PASSWORDS_REFUSED: Final = Capability(V16)
+"""A balancer applies ``refuse_common`` itself, and ``create_account`` takes it too."""
+
 ERASING_AGAIN: Final = Capability(V16)
 """A shard can erase an order a second time. An older one would lose its country."""

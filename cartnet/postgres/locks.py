@@ -119,6 +119,10 @@ FROM sessions s LEFT JOIN carts c ON c.username = s.username
 WHERE s.session = ? ORDER BY l.added_index
 """
 _BY_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
+_LOCK_SESSION_ORDERS = """
+SELECT FROM orders WHERE username = (SELECT username FROM sessions WHERE session = ?)
+ORDER BY log_index FOR UPDATE
+"""
 _LOCK_WITH_COPIES = """
 SELECT log_index, additions FROM orders
 WHERE log_index = ANY(?::bigint[]) OR copied_from = ANY(?::bigint[])
@@ -169,6 +173,9 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
                 "SELECT FROM orders WHERE username = ? ORDER BY log_index FOR UPDATE",
                 (command.username,),
             )
+        case Lock.GUEST_ORDERS:
+            if command.guest_session is not None:
+                cursor.execute(_LOCK_SESSION_ORDERS, (command.guest_session,))
         case Lock.LINKED_ORDERS:
             _lock_linked_orders(cursor, command.order)
         case Lock.UNPAID_ORDERS:

@@ -814,6 +814,7 @@ INTERNAL: Final = frozenset(
         "replication.replica.reconfiguration:remove",
         "replication.replica.replica:call",
         "shop.accounts.other_shards:check_handled",
+        "shop.accounts.other_shards:require_corrected",
         "shop.checkout.allocation:OTHER_ORDER",
         "shop.checkout.restocks:ALREADY_RESTOCKED",
         "shop.checkout.restocks:NOT_ALLOCATED",

@@ -27,6 +27,7 @@ from cartnet.shop.jobs.context import JobContext
 from cartnet.shop.notifications.sending.mail_check import MailChecker
 from cartnet.shop.search.sqlite_index import SqliteIndex
 from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.shards.clients import ShardClients
 from tests.shop.api.groups_fixture import STRANGER, FakePasswordFile
 from tests.shop.memory import (
     FastHasher,
@@ -179,7 +180,7 @@ class Market:
             on_fatal_error=self.broken.append,
             store=self.groups["it"].members["it0"],
             inventory=self.clients["it"],
-            shards=self.shards,
+            shards=ShardClients(self.topology, self.clients, None),
             shard_map=None,
         )
 

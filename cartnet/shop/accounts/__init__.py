@@ -23,6 +23,8 @@ Read in this order::
     email_lookup.py    finds the accounts that have an email address
     handlers.py        handles account calls in their group
     routes.py          routes account calls at a balancer
+    login_route.py     routes a login, by username or by email address
+    client_address.py  adds the client's address to a call's arguments
     shard_locator.py   finds and caches the shard of a username
     staff_handlers.py  handles staff and token calls in the inventory
     staff_routes.py    routes staff and token calls at a balancer

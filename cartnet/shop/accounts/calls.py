@@ -18,6 +18,7 @@ from cartnet.shop.accounts.commands import (
 from cartnet.shop.accounts.results import (
     Account,
     AccountList,
+    FoundLogins,
     GuestSession,
     Location,
     MyRights,
@@ -32,7 +33,7 @@ from cartnet.shop.accounts.results import (
 from cartnet.shop.accounts.totp.codes import is_recovery_code
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.addresses.calls import check_email
-from cartnet.shop.addresses.mail_addresses import is_address
+from cartnet.shop.addresses.mail_addresses import ADDRESS_BYTES_MAX, is_address
 from cartnet.shop.api.annotations import Logged, Trusted
 from cartnet.shop.api.arguments import NoArguments, describe_type
 from cartnet.shop.api.call import Call
@@ -67,6 +68,15 @@ TOKEN_DAYS_DEFAULT: Final = 365
 """The default lifetime of an API token, in days."""
 
 ClientAddress = Trusted[Host]
+
+LoginName = Annotated[
+    str,
+    msgspec.Meta(
+        min_length=1,
+        max_length=ADDRESS_BYTES_MAX,
+        description="a username or an e-mail address",
+    ),
+]
 
 LoginCode = Annotated[
     str,
@@ -114,12 +124,15 @@ class CreateAccountArgs(CredentialsArgs, frozen=True):
     Only balancers may set ``shard_epoch``, which the directory returns when it
     assigns the username to a shard.
 
-    :ivar keep_orders: If the caller is a guest, moves her orders to the new account.
+    :ivar keep_orders: If the caller is a guest, moves those of her orders to the new
+        account that have its email address.
+    :ivar refuse_common: Refuses a common password, as in ``change_password``.
     """
 
     email: Email | None = None
     keep_orders: Flag = False
     shard_epoch: Trusted[Index] = 0
+    refuse_common: Annotated[Flag, Since(versions.V16)] = False
 
     def __post_init__(self) -> None:
         typed = self.username
@@ -139,18 +152,35 @@ class LoginArgs(CredentialsArgs, frozen=True):
     too many failed logins. For the next ``retry_after`` seconds, a login is refused
     unless it presents an earlier session token of the account.
 
+    :ivar username: A username or, if no account has that name, an account's email
+        address. Letter case is ignored. If the password suits several accounts with
+        that address, the call fails as ``unauthenticated`` with the reason
+        ``several_accounts``.
     :ivar code: Required if the account has a second factor. Without a valid code, the
         call fails as ``unauthenticated`` with the reason ``code_required``,
         ``code_wrong`` or ``code_used``. Scripts should use an API token instead of
         logging in.
     """
 
+    username: Logged[LoginName]
     retry_after: Trusted[Total] | None = None
     code: LoginCode | None = None
+
+    def __post_init__(self) -> None:
+        try:
+            _canonicalise_username(self, self.username)
+        except ValueError:
+            if not is_address(self.username):
+                raise
+            msgspec.structs.force_setattr(self, "username", self.username.lower())
 
     @property
     def has_recovery_code(self) -> bool:
         return is_recovery_code(self.code or "")
+
+
+class FindLoginsArgs(Arguments, frozen=True):
+    email: LoginName
 
 
 class ChangePasswordArgs(Arguments, frozen=True):
@@ -159,9 +189,9 @@ class ChangePasswordArgs(Arguments, frozen=True):
     Only balancers may set ``address``, which is the client's network address.
 
     :ivar password: The current password.
-    :ivar refuse_common: Refuses a common password for staff, as ``bad_request`` with
-        the reason ``common_password``. By default, the password is accepted, and the
-        account loses its staff rights until the next change.
+    :ivar refuse_common: Refuses a common password, as ``bad_request`` with the reason
+        ``common_password``. By default, the password is accepted, and the account loses
+        any staff rights until the next change.
     """
 
     password: Password
@@ -191,7 +221,14 @@ class DeleteAccountArgs(ConfirmedAccountArgs, frozen=True):
 
 
 class ChangeAccountArgs(ConfirmedAccountArgs, frozen=True, kw_only=True):
+    """Selects an account, and gives it an email address.
+
+    Only balancers may set ``corrected_email``: the account's old address, or an empty
+    string, once its other shards have given the new one to their orders.
+    """
+
     email: EmailOrEmpty
+    corrected_email: Trusted[EmailOrEmpty] | None = None
 
     def __post_init__(self) -> None:
         check_email("email", self.email)
@@ -222,7 +259,7 @@ class ResetPasswordArgs(Arguments, frozen=True, kw_only=True):
 
     :ivar reset_token: The last path segment of the reset link.
     :ivar password: The new password.
-    :ivar refuse_common: Refuses a common password for staff, as in ``change_password``.
+    :ivar refuse_common: Refuses a common password, as in ``change_password``.
     """
 
     username: Logged[Username]
@@ -324,14 +361,27 @@ LOGIN: Final = Call(
     LoginArgs,
     "anyone",
     "Log in, and get a session token. Over HTTP, the token is also set as a cookie,"
-    " and any session that the request carries ends. A common password is reported as"
-    " `common_password`, and the account has no staff rights until it is changed",
+    " and any session that the request carries ends. If that is a guest's, the account"
+    " gets those of her orders that have its email address. A common password is"
+    " reported as `common_password`, and the account has no staff rights until it is"
+    " changed",
     Session,
     http="POST /session",
     errors=("unauthenticated", "rate_limited"),
     group="account",
     audit="username",
 )
+
+FIND_LOGINS: Final = Call(
+    "find_logins",
+    FindLoginsArgs,
+    "replica",
+    response=FoundLogins,
+    is_read=True,
+    group="shard",
+)
+
+CHECK_PASSWORD: Final = Call("check_password", LoginArgs, "replica", group="shard")
 
 LOGOUT: Final = Call(
     "logout",
@@ -361,8 +411,8 @@ CHANGE_ACCOUNT: Final = Call(
     ChangeAccountArgs,
     "user",
     "Set an account's email address. Its open orders that had the old address get the"
-    " new one and a new `access_key`, except those from `keep_order`. An empty string"
-    " removes the address, and changes no order",
+    " new one and a new `access_key`. An empty string removes the address, and changes"
+    " no order",
     OwnAccount,
     http="PATCH /account",
     errors=("not_found", "rate_limited", "unauthenticated"),
@@ -401,7 +451,8 @@ DELETE_ACCOUNT: Final = Call(
     DeleteAccountArgs,
     "user",
     "Delete an account and anonymise its orders. It fails with `conflict` while"
-    " any of the account's orders is in progress",
+    " any of the account's orders is in progress. It does not erase the orders that"
+    " `list_kept_orders` names",
     http="DELETE /account",
     errors=("not_found", "conflict", "rate_limited"),
     right="customers",
@@ -550,6 +601,8 @@ CALLS: Final = (
     CREATE_ACCOUNT,
     CREATE_GUEST,
     LOGIN,
+    FIND_LOGINS,
+    CHECK_PASSWORD,
     LOGOUT,
     WHOAMI,
     GET_RIGHTS,

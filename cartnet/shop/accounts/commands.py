@@ -41,15 +41,15 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
 
     :ivar skeleton: The form shared by all usernames that look like this one; null if
         that is the username itself.
-    :ivar guest_session: The session of a guest whose orders move to the new account;
-        since format version 7.
+    :ivar guest_session: The session of a guest whose orders join the new account, if
+        they have its email address; since format version 7.
     :ivar epoch: The shard's epoch (see the shard map) at the time when the directory
         last confirmed that the username is assigned to this shard. The command is
         rejected if the shard's epoch has grown since then. This field was added in
         format version 8.
     """
 
-    locks = (Lock.NAMED_ACCOUNT, Lock.GUEST_ACCOUNT)
+    locks = (Lock.NAMED_ACCOUNT, Lock.GUEST_ACCOUNT, Lock.GUEST_ORDERS)
 
     username: str
     password_hash: str

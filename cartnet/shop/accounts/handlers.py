@@ -29,6 +29,7 @@ from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.other_shards import (
     ALIAS_PREFIX,
     find_by_alias,
+    require_corrected,
     unavailable_without_balancer,
 )
 from cartnet.shop.accounts.passwords import Passwords
@@ -37,6 +38,7 @@ from cartnet.shop.accounts.results import (
     AccountCreated,
     AccountDeleted,
     AccountExists,
+    FoundLogins,
     GuestSession,
     ResetLink,
 )
@@ -48,6 +50,7 @@ from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.identity import GET_ACCOUNT, WHOAMI, AccountArgs, OwnAccount
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.throttle import RateLimit
+from cartnet.shop.machines import old_rules
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
@@ -210,6 +213,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             seconds=3600,
             keys_max=LOGIN_FAILURES_REMEMBERED_MAX,
         )
+        dispatcher.serve(calls.FIND_LOGINS, self._find_logins)
+        dispatcher.serve(calls.CHECK_PASSWORD, self._logins.check_password)
         dispatcher.serve(calls.CREATE_ACCOUNT, self._create)
         dispatcher.serve(calls.CREATE_GUEST, self._create_guest)
         dispatcher.serve(calls.CHANGE_ACCOUNT, self._change)
@@ -218,6 +223,14 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         dispatcher.serve(calls.CREATE_RESET, self._create_reset)
         dispatcher.serve(calls.RESET_PASSWORD, self._reset_password)
         dispatcher.serve(calls.REVOKE_RESETS, self._revoke_resets)
+
+    async def _find_logins(
+        self, context: RequestContext[calls.FindLoginsArgs]
+    ) -> FoundLogins:
+        email, has_bought = context.args.email, self._has_bought
+        return await self._dispatcher.read_linearizable(
+            context, lambda tables: email_lookup.find_logins(tables, email, has_bought)
+        )
 
     # --- Creating accounts -----------------------------------------------------------
 
@@ -323,6 +336,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         args, dispatcher = context.args, self._dispatcher
         command = ChangeAccount(account.username, args.email)
         if args.email:
+            if old_rules.PROVEN_OWNERS.is_available(dispatcher.store.version):
+                require_corrected(account, args.corrected_email, args.by)
             await self._correct_orders(
                 context, account.username, account.email, args.email, args.by
             )
@@ -471,7 +486,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             ),
         )
         if is_valid:
-            if args.refuse_common:  # The balancer keeps the flag only if it applies.
+            # Only a balancer without `versions.COMMON_PASSWORDS_REFUSED` sends this.
+            if args.refuse_common:
                 raise common_password_error()
             command = SetPassword(
                 username=args.username,

@@ -12,6 +12,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.calls import (
+    CHECK_PASSWORD,
     ChangePasswordArgs,
     ConfirmedAccountArgs,
     CredentialsArgs,
@@ -71,22 +72,7 @@ class Logins:
         the session's token, and the unused session simply expires.
         """
         username, password = context.args.username, context.args.password
-        account, is_first_check = await self._dispatcher.read_linearizable(
-            context, lambda tables: _find_account(tables, username)
-        )
-        if account is None and self._shard is None:
-            # The operator's account is created just after the group's bootstrap. Until
-            # then, do not report a correct password as wrong.
-            NOT_BOOTSTRAPPED.raise_()
-        stored_hash = None if account is None else account.password_hash
-        wait = context.args.retry_after
-        if wait is not None and _login_attempt(context, stored_hash).device is None:
-            raise rate_limited(
-                "too many failed logins from this address: try again later", wait
-            )
-        if not await self.verify_password(context, stored_hash, password):
-            accounts.WRONG_CREDENTIALS.raise_()
-        assert stored_hash is not None
+        stored_hash, is_first_check = await self._authenticate(context)
         new_hash = None
         if is_weak(stored_hash):
             # A login is the only time that the password is available to rehash.
@@ -126,6 +112,34 @@ class Logins:
                 )
             result.to_rejection("unauthenticated").raise_()
         return Session(token, username, common)
+
+    async def check_password(self, context: RequestContext[LoginArgs]) -> object:
+        """Fail as a login with a wrong password does, but never open a session."""
+        await self._authenticate(context)
+        return {}
+
+    async def _authenticate(
+        self, context: RequestContext[LoginArgs]
+    ) -> tuple[str, bool]:
+        """Check a password. Return its hash, and whether this is its first check."""
+        username, password = context.args.username, context.args.password
+        account, is_first_check = await self._dispatcher.read_linearizable(
+            context, lambda tables: _find_account(tables, username)
+        )
+        if account is None and self._shard is None:
+            # The operator's account is created just after the group's bootstrap. Until
+            # then, do not report a correct password as wrong.
+            NOT_BOOTSTRAPPED.raise_()
+        stored_hash = None if account is None else account.password_hash
+        wait = context.args.retry_after
+        if wait is not None and _login_attempt(context, stored_hash).device is None:
+            raise rate_limited(
+                "too many failed logins from this address: try again later", wait
+            )
+        if not await self.verify_password(context, stored_hash, password):
+            accounts.WRONG_CREDENTIALS.raise_()
+        assert stored_hash is not None
+        return stored_hash, is_first_check
 
     async def is_common(self, password: str) -> bool:
         """Return whether a password is common. The configured one never is."""
@@ -261,9 +275,9 @@ def _login_attempt(
     is_known_device = (
         was_issued_for(session, password_hash or "") and password_hash is not None
     )
-    return LoginAttempt(
-        args.username, args.address, hash_token(session) if is_known_device else None
-    )
+    device = hash_token(session) if is_known_device else None
+    is_extra = context.call is CHECK_PASSWORD
+    return LoginAttempt(args.username, args.address, device, is_extra)
 
 
 def _overloaded_error() -> ApiError:

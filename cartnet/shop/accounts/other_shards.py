@@ -1,10 +1,10 @@
 """An account's record of the other shards on which it has orders.
 
-An order cannot change shards. On any shard but its own, an account therefore owns
+An order cannot change shards. On any shard but its own, an account therefore has
 orders under its *alias*, a guest name that a later account with the same username does
 not get.
 
-Each attempt to keep an order there needs a *ticket*, a number that the account counts
+Each attempt to add an order there needs a *ticket*, a number that the account counts
 up. A deletion makes the other shards refuse all tickets so far, and starts again if the
 account issues another. So no order can pass to an alias behind the deletion's back.
 """
@@ -76,6 +76,28 @@ def check_handled(
             "ticket": account.last_ticket,
         },
     )
+
+
+def require_corrected(
+    account: AccountRow, corrected: str | None, by: str | None
+) -> None:
+    """Refuse a new email address until the account's other shards have it.
+
+    :param corrected: The old address that they have replaced, if any has been.
+    """
+    if account.other_shards and corrected != (account.email or ""):
+        raise ApiError(
+            "conflict",
+            "This account has orders on other shards. Send the call to a balancer, once"
+            " any upgrade has finished.",
+            {
+                "reason": UNHANDLED,
+                "shards": names_of(account),
+                "alias": alias_of(account),
+                "email": account.email,
+                "by": by,
+            },
+        )
 
 
 @contextmanager

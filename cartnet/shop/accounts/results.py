@@ -36,6 +36,24 @@ class UsernameList(msgspec.Struct, frozen=True):
     usernames: list[str]
 
 
+class FoundLogin(msgspec.Struct, frozen=True, order=True):
+    """An account with a given email address. The likeliest one sorts first."""
+
+    has_never_bought: bool
+    created_at: int
+    user: str
+
+
+class FoundLogins(msgspec.Struct, frozen=True):
+    """A shard's likeliest accounts for a login with an email address.
+
+    :ivar is_username: Whether an account has the address as its username.
+    """
+
+    accounts: tuple[FoundLogin, ...]
+    is_username: bool = False
+
+
 class AccountCreated(msgspec.Struct, frozen=True):
     """The account was created, or the operator's password was replaced."""
 

@@ -1,6 +1,5 @@
 """A balancer's routes for account and session calls."""
 
-import zlib
 from typing import Any, Final
 
 import msgspec
@@ -12,8 +11,10 @@ from cartnet.base.timeouts import gather
 from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts import calls
+from cartnet.shop.accounts.client_address import args_with_address
 from cartnet.shop.accounts.common_passwords import common_password_error, is_common
-from cartnet.shop.accounts.results import Account, AccountCreated, MyRights, Session
+from cartnet.shop.accounts.login_route import LoginRoute
+from cartnet.shop.accounts.results import Account, AccountCreated, MyRights
 from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import LocalLookup, ShardLocator
 from cartnet.shop.accounts.usernames import canonical_username
@@ -69,6 +70,7 @@ class AccountRoutes:
         self._locator = ShardLocator(
             routes.forwarder.balancers, routes.forwarder.shards, locate_locally
         )
+        login = LoginRoute(routes.forwarder, self._locator, clock)
         configured = dict(settings.config.address_limit)
         self._registration_limit, self._guest_limit = (
             _per_minute_limit(clock, configured.get(call, REGISTRATIONS_PER_MINUTE_MAX))
@@ -78,7 +80,7 @@ class AccountRoutes:
         routes.add_default("account", self._forward)
         routes.add(calls.CREATE_ACCOUNT, self._create_account)
         routes.add(calls.CREATE_GUEST, self._create_guest)
-        routes.add(calls.LOGIN, AddressLoginLimit(self._login, clock))
+        routes.add(calls.LOGIN, AddressLoginLimit(login.route, clock))
         routes.add(calls.LOGOUT, self._logout)
         routes.add(calls.GET_RIGHTS, self._get_rights)
         routes.add(calls.CHANGE_PASSWORD, self._change_password)
@@ -89,7 +91,9 @@ class AccountRoutes:
         self, context: RequestContext[calls.CreateAccountArgs]
     ) -> Account:
         _admit(self._registration_limit, context)
-        # Orders cannot move between shards, so an account that keeps a guest's orders
+        if context.args.refuse_common:
+            await self._require_uncommon(context.args.password)
+        # Orders cannot move between shards, so an account that takes a guest's orders
         # is created on the guest's shard.
         session = context.request.session if context.args.keep_orders else None
         shards, preferred_shard = self._forwarder.shards, None
@@ -106,6 +110,7 @@ class AccountRoutes:
         )
         shard = await shards.assigned(home.shard, context.deadline)
         args = args_with_address(context)
+        args.pop("refuse_common", None)
         if home.epoch:
             args["shard_epoch"] = home.epoch
         account = await send(
@@ -141,39 +146,6 @@ class AccountRoutes:
             shard.call, calls.CREATE_GUEST(), resend=True, deadline=deadline
         )
 
-    async def _login(self, context: RequestContext[calls.LoginArgs]) -> Session:
-        username = context.args.username
-        if username == OPERATOR:
-            group = self._forwarder.inventory
-        else:
-            group = await self._shard_of(username, context.deadline)
-        return await send(
-            group.call,
-            calls.LOGIN(**args_with_address(context)),
-            session=context.request.session,
-            # The key lets a resent login use its code again. A client must not choose
-            # the key, or its whole request could be replayed.
-            key=self._forwarder.new_key() if context.args.code else None,
-            resend=True,  # An extra session that nobody uses is harmless.
-            deadline=context.deadline,
-        )
-
-    async def _shard_of(self, username: str, deadline: float) -> Client:
-        """Return the username's shard, or a stand-in shard for an unknown username.
-
-        A login with an unknown name must look like one with a wrong password. It is
-        therefore sent to a shard too, which verifies a password. Each name always gets
-        the same shard, so that its failed attempts are counted in one place.
-        """
-        shard_name = await self._locator.locate(username, deadline)
-        if shard_name is None:
-            return await self._shard_by_hash(username, deadline)
-        return await self._forwarder.shards.assigned(shard_name, deadline)
-
-    async def _shard_by_hash(self, text: str, deadline: float) -> Client:
-        names = await self._forwarder.shards.open_names(deadline)
-        return self._forwarder.shards[names[zlib.crc32(text.encode()) % len(names)]]
-
     async def _logout(self, context: RequestContext) -> object:
         # Forward the logout as a write, with an idempotency key. If one attempt has an
         # unknown outcome and the retry is rejected, the caller is then told that the
@@ -195,7 +167,7 @@ class AccountRoutes:
         if username is None:
             shards = await self._forwarder.shards.all(deadline)
         else:
-            shards = [await self._shard_of(username, deadline)]
+            shards = [await self._locator.shard_of(username, deadline)]
         call = calls.REQUEST_RESET(**args_with_address(context))
 
         async def ask(shard: Client) -> None:
@@ -211,14 +183,9 @@ class AccountRoutes:
         _admit(self._reset_limit, context)
         username, deadline = context.args.username, context.deadline
         args = args_with_address(context)
-        must_check = args.pop("refuse_common", False)
-        if must_check and await self._in_thread(is_common, args["password"]):
-            inventory, call = self._forwarder.inventory, calls.IDENTIFY_STAFF(username)
-            staff = await send(inventory.call, call, resend=True, deadline=deadline)
-            # The shard checks the link first, so that strangers cannot identify staff.
-            if any(each.user == username for each in staff.accounts):
-                args["refuse_common"] = True
-        shard = await self._shard_of(username, deadline)
+        if args.pop("refuse_common", False):
+            await self._require_uncommon(context.args.password)
+        shard = await self._locator.shard_of(username, deadline)
         return await shard.call(context.call.name, args, resend=True, deadline=deadline)
 
     # --- Existing accounts -----------------------------------------------------------
@@ -226,12 +193,13 @@ class AccountRoutes:
     async def _change_password(
         self, context: RequestContext[calls.ChangePasswordArgs]
     ) -> msgspec.Raw:
-        args = context.args
-        if args.refuse_common and await self._in_thread(is_common, args.new_password):
-            caller = await self._get_rights(context)
-            if caller.rights or caller.withheld:
-                raise common_password_error()
+        if context.args.refuse_common:
+            await self._require_uncommon(context.args.new_password)
         return await self._forward_to_issuer(context)
+
+    async def _require_uncommon(self, password: str) -> None:
+        if await self._in_thread(is_common, password):
+            raise common_password_error()
 
     async def _forward_to_issuer(self, context: RequestContext) -> msgspec.Raw:
         """Forward the request to the group that issued the session."""
@@ -357,12 +325,3 @@ def _require_no_rights(rights: tuple[str, ...]) -> None:
             "rights first",
             {"reason": "staff_account"},
         )
-
-
-def args_with_address(context: RequestContext) -> dict[str, Any]:
-    """Return the call's arguments, with the client's address if the call takes one."""
-    args: dict[str, Any] = msgspec.to_builtins(context.args)
-    address = client_network(context.caller.address)
-    if address and hasattr(context.args, "address"):
-        args["address"] = address
-    return args

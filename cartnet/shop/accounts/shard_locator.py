@@ -1,5 +1,6 @@
 """Looks usernames up in the username-to-shard directory, and caches the results."""
 
+import zlib
 from collections import OrderedDict
 from collections.abc import Callable, Coroutine
 from typing import Any, Final
@@ -8,6 +9,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.client.interfaces import Client
 from cartnet.shop.accounts.calls import ASSIGN, LOCATE
 from cartnet.shop.accounts.results import ShardAssigned
+from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.sender import send
 from cartnet.shop.shards.clients import ShardClients
 
@@ -52,6 +54,30 @@ class ShardLocator:
         if found.shard is not None:
             self._remember(username, ShardAssigned(found.shard, found.epoch))
         return found.shard
+
+    async def shard_of(self, username: str, deadline: float) -> Client:
+        """Return the username's shard, or a stand-in for an unknown username."""
+        home = await self.find_shard(username, deadline)
+        return home or await self.choose_stand_in(username, deadline)
+
+    async def find_shard(self, name: str, deadline: float) -> Client | None:
+        """Return the shard that a name is assigned to, or None."""
+        try:
+            username = canonical_username(name)
+        except ValueError:
+            return None
+        shard = await self.locate(username, deadline)
+        return None if shard is None else await self._shards.assigned(shard, deadline)
+
+    async def choose_stand_in(self, name: str, deadline: float) -> Client:
+        """Return the shard that handles the logins of an unknown name.
+
+        Such a login must look like one with a wrong password. It is therefore sent to a
+        shard too, which verifies a password. Each name always gets the same shard, so
+        that its failed attempts are counted in one place.
+        """
+        names = await self._shards.open_names(deadline)
+        return self._shards[names[zlib.crc32(name.encode()) % len(names)]]
 
     async def assign(
         self, username: str, deadline: float, preferred: str | None = None

@@ -116,7 +116,7 @@ class Audit:
             outcome = "ok"
             if context.request.call == "login":
                 token = response.session
-                self._users.put(response.session, context.args.username)
+                self._users.put(response.session, response.user)
                 if context.args.has_recovery_code:
                     reason = "recovery_code"
             return response

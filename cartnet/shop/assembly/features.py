@@ -59,9 +59,11 @@ from cartnet.shop.discounts import calls as discounts_calls
 from cartnet.shop.discounts import machine as discounts_machine
 from cartnet.shop.discounts.handlers import DiscountHandlers
 from cartnet.shop.kept_orders import calls as kept_orders_calls
+from cartnet.shop.kept_orders import old_transfers, settlement_job
 from cartnet.shop.kept_orders import rules as kept_orders_rules
-from cartnet.shop.kept_orders.account_routes import AccountDeletionRoutes
+from cartnet.shop.kept_orders.account_routes import OtherShardRoutes
 from cartnet.shop.kept_orders.handlers import KeptOrderHandlers
+from cartnet.shop.kept_orders.login_routes import JoiningLogin
 from cartnet.shop.kept_orders.routes import KeptOrderRoutes
 from cartnet.shop.machines import common
 from cartnet.shop.notifications import calls as notifications_calls
@@ -513,8 +515,16 @@ FEATURES: Final = (
         in_shard=lambda s: KeptOrderHandlers(s.dispatcher),
         in_router=lambda r: (
             KeptOrderRoutes(r.routes, r.shard_ids),
-            AccountDeletionRoutes(r.routes),
+            OtherShardRoutes(r.routes),
+            JoiningLogin(r.routes, r.environment.clock),
         ),
+    ),
+    Feature(
+        "orders",
+        settlement_job.CALLS,
+        shard=old_transfers.SHARD,
+        in_shard=lambda s: settlement_job.serve(s.dispatcher),
+        jobs=[settlement_job.SettlementJob],
     ),
     Feature(
         "orders",

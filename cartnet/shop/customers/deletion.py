@@ -19,12 +19,13 @@ from cartnet.shop.checkout import clients
 from cartnet.shop.customers import typed_references
 from cartnet.shop.machines import idempotency, old_rules, revocations
 from cartnet.shop.machines.tables import IdempotencyKeyRow
-from cartnet.shop.orders import contacts, exchanges
+from cartnet.shop.orders import contacts, exchanges, kept
 from cartnet.shop.orders.results import RELEASED
 from cartnet.shop.orders.tables import (
     IS_OWED_ON_INVOICE,
     MAY_OWE_ON_DELIVERY,
     PAYMENT_METHOD,
+    WAS_GIVEN_BY_LINK,
     OrderEventRow,
     OrderRow,
 )
@@ -41,6 +42,12 @@ pre-order, the time counts from its release. A debt does so for as long after it
 """
 
 OPEN_ORDERS_LISTED_MAX: Final = 10
+
+UNSETTLED: Final = CommandRejected(
+    "unavailable",
+    "The upgrade has not checked this account's orders yet. Try again in a minute.",
+    {"upgrading": True},
+)
 
 _IS_OPEN: Final = (
     "placed_at IS NULL OR status = 'unpaid'"
@@ -137,8 +144,18 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
         return AccountDeleted(done=False)
     if not is_guest(username) and (account := tables.get(AccountRow, username)):
         revocations.record(tables, "account", username, account.created_at, now)
+    kept.drop_all(tables, username)
     erase_user(tables, username)
     return AccountDeleted(done=True)
+
+
+def has_unsettled_orders(tables: Tables, username: str) -> bool:
+    """Return whether release 0.14.0 may have given a user somebody else's order."""
+    return old_rules.PROVEN_OWNERS.is_available(group.writers_version(tables)) and bool(
+        tables.select(
+            OrderRow, f"username = ? AND {WAS_GIVEN_BY_LINK} LIMIT 1", username
+        )
+    )
 
 
 def find_obstacles(tables: Tables, now: int, username: str) -> list[OrderRow]:

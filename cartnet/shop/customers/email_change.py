@@ -79,8 +79,8 @@ def _follows_account(
     A change that failed halfway leaves an address that the account never had. Such an
     order is recognised by its latest correction, which its customer has made.
 
-    A kept order never follows, or its private link would be enough to take the mails
-    and the link from the buyer.
+    An order that release 0.14.0 gave away for its private link never follows, or that
+    link would be enough to take the mails from the buyer.
     """
     email = contacts.buyer_email(order.contact)
     if order.assigned_by == BY_LINK or email in (None, contacts.fold_email(new)):

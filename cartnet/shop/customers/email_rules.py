@@ -8,7 +8,7 @@ from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.customers.commands import ChangeOrderEmail
-from cartnet.shop.orders import events
+from cartnet.shop.orders import events, owners
 from cartnet.shop.orders.contacts import digest
 from cartnet.shop.orders.corrections import OUTDATED_CONTACT
 from cartnet.shop.orders.fulfilment import APP_CHANGES_MAX, PENDING, check_not_busy
@@ -53,6 +53,7 @@ def change_email(
         found_by=command.found_by,
         access_key=command.access_key,
     )
+    owners.record_new_access(tables, now, order)
     events.record(
         tables,
         now,

@@ -14,6 +14,7 @@ from cartnet.shop.customers.guest_data import HAS_ACCOUNT
 from cartnet.shop.customers.guest_export import GuestExport, OrderExport
 from cartnet.shop.customers.results import AccountData, ErasedOrders, GuestData
 from cartnet.shop.orders.calls import GET_ORDER, GetOrderArgs
+from cartnet.shop.orders.fulfilment import UNKNOWN
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import FORBIDDEN
@@ -59,6 +60,8 @@ class GuestRoutes:
         args = GetOrderArgs(context.args.order)
         response = await self._routes.call(GET_ORDER, args, context)
         order = GET_ORDER.decode_response(msgspec.json.encode(response))
+        if order.by_link:
+            UNKNOWN.raise_()
         forwarder, deadline = self._routes.forwarder, context.deadline
         record = await read_order_unsubscribe(forwarder, order, deadline)
         return FoundUnsubscribe(record)

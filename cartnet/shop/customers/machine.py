@@ -31,13 +31,16 @@ def _create(
         return released_names.OUTDATED_ASSIGNMENT
     created = accounts.create_account(tables, now, command)
     if isinstance(created, AccountCreated) and command.guest_session:
-        guest_orders.adopt(tables, now, command.guest_session, command.username)
+        guest, email = command.guest_session, command.email
+        guest_orders.join(tables, now, guest, command.username, email)
     return created
 
 
 def _delete(
     tables: Tables, index: int, now: int, command: DeleteAccount
 ) -> CommandResult:
+    if deletion.has_unsettled_orders(tables, command.username):
+        return deletion.UNSETTLED
     account = accounts.find(tables, command.username)
     if unhandled := check_handled(account, command.fenced_ticket):
         # Open orders come first, so that a refused deletion erases nothing anywhere.

@@ -95,6 +95,7 @@ _CUSTOMERS: Final = {
     # These hashes make an erasure last, through a restore or a late call.
     **_table("revocations", "subject"),
     **_table("alias_fences", "alias"),
+    **_personal("kept_orders", "alias access_key", PERSONAL.SESSION),
     # Deleting an account leaves this record. Erasing the address removes it.
     **_table("unsubscribes", "by", email=_ERASED),
     **_table("product_reviews", "digest review status item option reason decided_by"),

@@ -21,6 +21,7 @@ from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers.commands import ReleaseName
 from cartnet.shop.customers.tables import EpochRow, ReleasedNameRow
 from cartnet.shop.machines import old_rules
+from cartnet.shop.orders import kept
 from cartnet.shop.orders.owners import transfer
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX
@@ -91,6 +92,7 @@ def hand_over(tables: Tables, username: str, guest: str) -> bool:
     cart = carts.find(tables, username)
     if cart.pending is not None:
         tables.put(replace(cart, username=guest, version=carts.ABANDONED_VERSION))
+    kept.drop_all(tables, username)
     erase_user(tables, username)
     return True
 

@@ -1,9 +1,9 @@
-"""A balancer's route that deletes an account on all its shards.
+"""A balancer's routes that change and delete an account on all its shards.
 
-The account's own shard gets the call first, and checks the caller and the open orders.
-If the account has other shards, it then refuses the call and names them. The balancer
-erases the orders there, and sends the call again. The account itself thus goes last, so
-that an interrupted call can be repeated.
+The account's own shard gets the call first, and checks the caller. If the account has
+other shards, it then refuses the call and names them. The balancer corrects or erases
+the orders there, and sends the call again. The account itself thus goes last, so that
+an interrupted call can be repeated.
 """
 
 import msgspec
@@ -12,14 +12,20 @@ from msgspec.structs import replace
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.replication.client.interfaces import Client
-from cartnet.shop.accounts.calls import DELETE_ACCOUNT, DeleteAccountArgs
+from cartnet.shop.accounts.calls import (
+    CHANGE_ACCOUNT,
+    DELETE_ACCOUNT,
+    ChangeAccountArgs,
+    DeleteAccountArgs,
+)
 from cartnet.shop.accounts.other_shards import UNHANDLED
 from cartnet.shop.api.call import BoundCall
-from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.api.identity import OwnAccount
+from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.sender import send
 from cartnet.shop.customers.deletion import OPEN_ORDERS_LISTED_MAX, has_open_orders
 from cartnet.shop.kept_orders import calls
-from cartnet.shop.orders.other_shards import reach
+from cartnet.shop.routing.reach import reach
 from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import OPERATOR
 
@@ -32,12 +38,41 @@ class _Unhandled(msgspec.Struct):
     ticket: int
 
 
-class AccountDeletionRoutes:
-    """Extends ``delete_account`` to all shards of an account."""
+class _Uncorrected(msgspec.Struct):
+    """The details of a refused change: other shards must correct orders first."""
+
+    shards: tuple[str, ...]
+    alias: str
+    email: str | None
+    by: str | None
+
+
+class OtherShardRoutes:
+    """Extends ``change_account`` and ``delete_account`` to all shards of an account."""
 
     def __init__(self, routes: Routes) -> None:
         self._forwarder = routes.forwarder
         self._delete_at_home = routes.replace(DELETE_ACCOUNT, self._delete)
+        self._change_at_home = routes.replace(CHANGE_ACCOUNT, self._change)
+
+    async def _change(
+        self, context: RequestContext[ChangeAccountArgs]
+    ) -> Response[OwnAccount]:
+        args, deadline = context.args, context.deadline
+        # A third round is needed only if somebody else changes the address meanwhile.
+        while True:
+            try:
+                return await self._change_at_home(replace(context, args=args))
+            except ApiError as error:
+                if error.details.get("reason") != UNHANDLED:
+                    raise
+                account = msgspec.convert(error.details, _Uncorrected)
+            reached = await reach(self._forwarder, account.shards, deadline)
+            reached.require_all()
+            old, new = account.email, args.email
+            call = calls.CHANGE_ALIAS_EMAIL(account.alias, old, new, account.by)
+            await _ask_all(reached.shards, call, deadline)
+            args = replace(args, corrected_email=old or "")
 
     async def _delete(self, context: RequestContext[DeleteAccountArgs]) -> object:
         fenced_ticket = 0

@@ -1,4 +1,4 @@
-"""A shard's handlers for the orders that accounts keep."""
+"""A shard's handlers for the guests' orders that accounts add."""
 
 from typing import Final
 
@@ -7,30 +7,39 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.request_context import RequestContext
+from cartnet.shop.customers import guest_orders
 from cartnet.shop.customers.deletion import find_obstacles
+from cartnet.shop.customers.email_change import correct_open_orders
 from cartnet.shop.customers.results import OpenOrders
 from cartnet.shop.kept_orders import calls, rules
+from cartnet.shop.orders import contacts, kept
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.calls import GET_OWNED_ORDER, OwnedOrderArgs
 from cartnet.shop.orders.fulfilment import UNKNOWN
-from cartnet.shop.orders.results import Orders, PlacedOrder, as_placed
+from cartnet.shop.orders.results import Order, Orders, PlacedOrder, as_placed
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.orders.tables import OrderRow
-from cartnet.shop.orders.views import for_customer, for_download
 
 _OLDER_ORDERS: Final = (
-    "username = ? AND (COALESCE(placed_at, 0), log_index) < (?, ?)"
+    "(COALESCE(placed_at, 0), log_index) < (?, ?)"
     " ORDER BY COALESCE(placed_at, 0) DESC, log_index DESC LIMIT ?"
 )
-"""The SQL condition for a user's orders below an ``OrderPosition``, newest first."""
+"""The SQL condition for the orders below an ``OrderPosition``, newest first."""
+
+_KEPT_LISTED_MAX: Final = 100
 
 
 class KeptOrderHandlers:
-    """Gives orders to accounts, and serves an account's orders to the balancers."""
+    """Adds orders to accounts, and serves an account's orders to the balancers."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher
         dispatcher.serve(calls.KEEP_ORDER, self._keep)
+        dispatcher.serve(calls.DROP_KEPT_ORDER, self._drop)
+        dispatcher.serve(calls.FIND_KEPT_ORDERS, self._find_kept)
+        dispatcher.serve(calls.LIST_GUEST_EMAILS, self._list_guest_emails)
+        dispatcher.serve(calls.JOIN_ORDERS, self._join)
+        dispatcher.serve(calls.CHANGE_ALIAS_EMAIL, self._change_email)
         dispatcher.serve(calls.ADD_OTHER_SHARD, self._add_shard)
         dispatcher.serve(GET_OWNED_ORDER, self._get)
         dispatcher.serve(calls.LIST_OWNED_ORDERS, self._list)
@@ -40,23 +49,64 @@ class KeptOrderHandlers:
         """Keep an order. A wrong key, or a repeated call, adds nothing to the log."""
         args, dispatcher = context.args, self._dispatcher
         session = None if args.alias else dispatcher.session_hash(context)
-        command = rules.KeepOrder(
+        command = rules.KeepLink(
             args.order, args.access_key, session, args.alias, args.ticket or 0
         )
         now = dispatcher.store.now()
 
-        def find_kept(tables: Tables) -> PlacedOrder | None:
+        def find_listed(tables: Tables) -> Order | None:
             found = rules.find_order(tables, group.time_at(tables, now), command)
             if isinstance(found, CommandRejected):
                 found.raise_()
-            order, owner = found
-            if rules.find_unkept(tables, order, owner):
-                return None
-            return _read_order(tables, owner, order.order_id)
+            order, user = found
+            return orders.find_listed(tables, user, order.order_id)
 
-        while (kept := await dispatcher.read_linearizable(context, find_kept)) is None:
+        while not (listed := await dispatcher.read_linearizable(context, find_listed)):
             await dispatcher.propose(command, context.deadline)
-        return kept
+        return as_placed(listed)
+
+    async def _drop(self, context: RequestContext[calls.DropKeptOrderArgs]) -> object:
+        command = rules.DropLink(context.args.owner or "", context.args.order)
+        await self._dispatcher.propose(command, context.deadline)
+        return {}
+
+    async def _find_kept(
+        self, context: RequestContext[calls.OwnerArgs]
+    ) -> calls.KeptOrders:
+        def query(tables: Tables) -> calls.KeptOrders:
+            oldest = "TRUE ORDER BY log_index LIMIT ?"
+            rows = kept.select(tables, context.args.owner, oldest, _KEPT_LISTED_MAX)
+            found = [calls.KeptOrder(row.order_id, row.number) for row in rows]
+            return calls.KeptOrders(tuple(found))
+
+        return await self._dispatcher.read_linearizable(context, query)
+
+    async def _list_guest_emails(self, context: RequestContext) -> calls.GuestEmails:
+        session = self._dispatcher.session_hash(context)
+        now = self._dispatcher.store.now()
+
+        def query(tables: Tables) -> calls.GuestEmails:
+            rows = guest_orders.find_newest(tables, group.time_at(tables, now), session)
+            emails = [contacts.decode_stored(row.contact).email for row in rows]
+            folded = {contacts.fold_term(email) for email in emails if email}
+            return calls.GuestEmails(tuple(sorted(folded)))
+
+        return await self._dispatcher.read_linearizable(context, query)
+
+    async def _join(self, context: RequestContext[calls.JoinOrdersArgs]) -> object:
+        args, guest = context.args, self._dispatcher.session_hash(context)
+        command = rules.JoinOrders(args.owner, args.email, guest, args.ticket)
+        await self._dispatcher.propose(command, context.deadline)
+        return {}
+
+    async def _change_email(
+        self, context: RequestContext[calls.ChangeAliasEmailArgs]
+    ) -> object:
+        args = context.args
+        await correct_open_orders(
+            self._dispatcher, context, args.owner, args.old, args.new, args.by
+        )
+        return {}
 
     async def _add_shard(
         self, context: RequestContext[calls.AddOtherShardArgs]
@@ -93,8 +143,7 @@ class KeptOrderHandlers:
 
 
 def _read_order(tables: Tables, owner: str, order: str) -> PlacedOrder:
-    found = orders.find(tables, owner, order) or UNKNOWN.raise_()
-    return as_placed(for_customer(found))
+    return as_placed(orders.find_listed(tables, owner, order) or UNKNOWN.raise_())
 
 
 def _read_page(tables: Tables, args: calls.ListOwnedArgs) -> Orders:
@@ -102,9 +151,14 @@ def _read_page(tables: Tables, args: calls.ListOwnedArgs) -> Orders:
     below = orders.INDEX_MAX, orders.INDEX_MAX
     if args.before is not None:
         below = OrderPosition.parse(args.before).bound_in(group.group_id(tables) or "")
-    rows = tables.select(OrderRow, _OLDER_ORDERS, args.owner, *below, args.limit + 1)
+    owner, bounds = args.owner, (*below, args.limit + 1)
+    rows = [
+        *tables.select(OrderRow, f"username = ? AND {_OLDER_ORDERS}", owner, *bounds),
+        *kept.select(tables, owner, _OLDER_ORDERS, *bounds),
+    ]
+    rows.sort(key=lambda row: (row.placed_at or 0, row.log_index), reverse=True)
     page = orders.page_by_size(
-        for_download(orders.to_response(tables, row)) for row in rows[: args.limit]
+        orders.to_listed(tables, owner, row) for row in rows[: args.limit]
     )
     has_more = len(page) < len(rows)
     return Orders(tuple(page), str(OrderPosition.of(page[-1])) if has_more else None)

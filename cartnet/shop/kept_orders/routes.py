@@ -1,25 +1,24 @@
-"""A balancer's routes that give an order to an account, and read it on any shard."""
+"""A balancer's routes that list an order in an account, and reach it on any shard."""
 
 import msgspec
+from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather
 from cartnet.replication.client.interfaces import Client
-from cartnet.shop.api.identity import OwnAccount
+from cartnet.shop.api.identity import GET_ACCOUNT, AccountArgs, OwnAccount
 from cartnet.shop.api.request_context import RequestContext, Response
 from cartnet.shop.api.sender import send, send_raw
 from cartnet.shop.kept_orders import calls
-from cartnet.shop.kept_orders.rules import FENCED_REASON, HAS_ACCOUNT, NO_ACCOUNT
+from cartnet.shop.kept_orders.rules import HAS_ACCOUNT, NO_ACCOUNT
+from cartnet.shop.kept_orders.tickets import with_ticket
 from cartnet.shop.orders import calls as order_calls
 from cartnet.shop.orders.merged_pages import Page, merge_pages
-from cartnet.shop.orders.other_shards import (
-    look_elsewhere,
-    reach,
-    read_own_account,
-)
+from cartnet.shop.orders.other_shards import look_elsewhere, read_own_account
 from cartnet.shop.orders.results import PlacedOrder
 from cartnet.shop.orders.search.criteria import OrderPosition
 from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.routing.reach import reach, reach_all
 from cartnet.shop.routing.routes import Routes
 from cartnet.shop.sessions.users import is_guest
 
@@ -31,13 +30,17 @@ class _Gaps(msgspec.Struct):
 
 
 class KeptOrderRoutes:
-    """Routes ``keep_order``, and adds other shards to a customer's reads of orders."""
+    """Routes ``keep_order``, and adds other shards to a customer's calls on orders."""
 
     def __init__(self, routes: Routes, ids: ShardIds) -> None:
         self._forwarder = routes.forwarder
         self._rights = routes.rights
+        self._routes = routes
         self._ids = ids
         routes.add(calls.KEEP_ORDER, self._keep)
+        routes.add(calls.DROP_KEPT_ORDER, self._drop)
+        routes.add(calls.LIST_KEPT_ORDERS, self._list_kept)
+        self._cancel_at_home = routes.replace(order_calls.CANCEL_ORDER, self._cancel)
         routes.add(order_calls.LIST_ORDERS, self._list)
         self._get_at_home = routes.replace(order_calls.GET_ORDER, self._get)
 
@@ -52,7 +55,13 @@ class KeptOrderRoutes:
                 home.call, own, session=session, resend=True, deadline=deadline
             )
         await self._check_can_keep(context, shard)
-        return await self._keep_elsewhere(context, shard)
+
+        async def keep(ticket: calls.Ticket) -> msgspec.Raw:
+            link = args.order, args.access_key
+            call = calls.KEEP_ORDER(*link, ticket.alias, ticket.number)
+            return await send_raw(shard.call, call, resend=True, deadline=deadline)
+
+        return await with_ticket(home, context.request.session, shard, deadline, keep)
 
     async def _check_can_keep(
         self, context: RequestContext[calls.KeepOrderArgs], shard: Client
@@ -71,30 +80,47 @@ class KeptOrderRoutes:
         if not is_guest(order.user or ""):
             HAS_ACCOUNT.raise_()
 
-    async def _keep_elsewhere(
-        self, context: RequestContext[calls.KeepOrderArgs], shard: Client
-    ) -> msgspec.Raw:
-        """Record an order's shard in the caller's account, and then transfer the order.
+    async def _drop(self, context: RequestContext[calls.DropKeptOrderArgs]) -> object:
+        order, deadline = context.args.order, context.deadline
+        account = await read_own_account(self._forwarder, context.request, deadline)
+        shard = await self._ids.of_order(order, deadline)
+        call = calls.DROP_KEPT_ORDER(order, _name_on(shard, account))
+        return await send_raw(shard.call, call, resend=True, deadline=deadline)
 
-        The record comes first, so that an interruption hides no order.
-        """
-        args, request, deadline = context.args, context.request, context.deadline
-        while True:
-            ticket = await send(
-                self._forwarder.shard_of(request).call,
-                calls.ADD_OTHER_SHARD(shard.group.name),
-                session=request.session,
-                resend=True,
-                deadline=deadline,
-            )
-            call = calls.KEEP_ORDER(
-                args.order, args.access_key, ticket.alias, ticket.number
-            )
-            try:
-                return await send_raw(shard.call, call, resend=True, deadline=deadline)
-            except ApiError as error:
-                if error.details.get("reason") != FENCED_REASON:
-                    raise
+    async def _list_kept(
+        self, context: RequestContext[calls.ListKeptOrdersArgs]
+    ) -> calls.KeptOrders:
+        forwarder, deadline = self._forwarder, context.deadline
+        args = AccountArgs(context.args.user)
+        account = await self._routes.fetch(GET_ACCOUNT, args, context)
+        shards, missing = await reach_all(forwarder, deadline)
+
+        async def read(shard: Client) -> calls.KeptOrders:
+            call = calls.FIND_KEPT_ORDERS(_name_on(shard, account))
+            return await send(shard.call, call, resend=True, deadline=deadline)
+
+        lists = await gather(map(read, shards))
+        found = [order for each in lists for order in each.orders]
+        found.sort(key=lambda order: order.number or 0)
+        return calls.KeptOrders(tuple(found), tuple(missing))
+
+    async def _cancel(
+        self, context: RequestContext[order_calls.CancelOrderArgs]
+    ) -> Response[PlacedOrder]:
+        """Cancel an order. One on another shard cannot go back into the cart."""
+        request, args, deadline = context.request, context.args, context.deadline
+        try:
+            return await self._cancel_at_home(context)
+        except ApiError as error:
+            is_customer = not self._rights.is_inventory_session(request.session)
+            if error.code != "not_found" or args.to_cart or not is_customer:
+                raise
+            account = await read_own_account(self._forwarder, request, deadline)
+            if account.alias is None:
+                raise
+        shard = await self._ids.of_order(args.order, deadline)
+        call = order_calls.CANCEL_ORDER.bind(replace(args, alias=account.alias))
+        return await send_raw(shard.call, call, resend=True, deadline=deadline)
 
     async def _get(
         self, context: RequestContext[order_calls.GetOrderArgs]
@@ -157,3 +183,9 @@ class KeptOrderRoutes:
         shard, call = await self._ids.of_order(order, deadline), order_calls.GET_ORDER
         found = await send(shard.call, call(order), resend=True, deadline=deadline)
         return str(OrderPosition.of(found))
+
+
+def _name_on(shard: Client, account: OwnAccount) -> str:
+    """Return the name by which a shard knows an account."""
+    is_other = shard.group.name in account.other_shards
+    return account.alias if is_other and account.alias else account.user

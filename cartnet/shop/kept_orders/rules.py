@@ -1,27 +1,25 @@
-"""The commands that give a guest's order to an account, and their rules in a shard."""
+"""The commands that add a guest's order to an account, and their rules in a shard."""
 
 import hmac
-from collections import deque
 from typing import Final
 
 import msgspec
-from msgspec.structs import replace
 
+from cartnet.base import versions
 from cartnet.replication.objects.commands import Command, CommandRejected
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import other_shards
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.customers import guest_orders
 from cartnet.shop.kept_orders.calls import Ticket
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.machine import Part
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.orders import owners
+from cartnet.shop.orders import kept, owners
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.copies import find_additions, find_copies
 from cartnet.shop.orders.fulfilment import PENDING, UNKNOWN
-from cartnet.shop.orders.links import is_dependent
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.rules import UNAUTHENTICATED, session_user
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
@@ -55,20 +53,51 @@ class FenceRow(msgspec.Struct, frozen=True, gc=False):
     ticket: int
 
 
-class KeepOrder(Command, frozen=True, tag="keep_order"):
-    """Give a guest's order and its linked orders to an account. It records no event.
+class LinkCommand(Command, frozen=True):
+    """The base of the commands in which an account presents an order's private link.
 
     :ivar session: The hash of the account's session, if this is the account's shard.
     :ivar alias: The account's alias, if this is any other shard.
     :ivar ticket: The number of the ticket that came with ``alias``.
     """
 
-    locks = (Lock.FOLLOW_UPS, Lock.SESSION_ACCOUNT, Lock.ORDER, Lock.LINKED_ORDERS)
-
     order: str
     access_key: str
     session: str | None = None
     alias: str | None = None
+    ticket: int = 0
+
+
+class KeepLink(LinkCommand, frozen=True, tag="keep_link"):
+    """List a guest's order in an account. The order itself does not change."""
+
+    since = versions.V16
+    locks = (Lock.FOLLOW_UPS, Lock.SESSION_ACCOUNT)
+
+
+class DropLink(Command, frozen=True, tag="drop_link"):
+    """Take an order off the list of the account with a username or an alias."""
+
+    since = versions.V16
+    locks = (Lock.FOLLOW_UPS, Lock.NAMED_ACCOUNT)
+
+    username: str
+    order: str
+
+
+class JoinOrders(Command, frozen=True, tag="join_orders"):
+    """Give an account those of a guest's orders that have its email address.
+
+    :ivar username: The account's username, or its alias on another shard.
+    :ivar ticket: The number of the ticket that came with the alias.
+    """
+
+    since = versions.V16
+    locks = (Lock.FOLLOW_UPS, Lock.NAMED_ACCOUNT, Lock.GUEST_ACCOUNT, Lock.GUEST_ORDERS)
+
+    username: str
+    email: str
+    guest_session: str
     ticket: int = 0
 
 
@@ -91,9 +120,9 @@ class FenceAlias(Command, frozen=True, tag="fence_alias"):
 
 
 def find_order(
-    tables: Tables, now: int, command: KeepOrder
+    tables: Tables, now: int, command: LinkCommand
 ) -> tuple[OrderRow, str] | CommandRejected:
-    """Return a command's order and its future owner, or the reason to refuse it."""
+    """Return a command's order and its account, or the reason to refuse it."""
     owner = command.alias
     if owner is None:
         if (owner := session_user(tables, command.session, now)) is None:
@@ -119,41 +148,37 @@ def _is_fenced(tables: Tables, alias: str, ticket: int) -> bool:
     return fence is not None and ticket <= fence.ticket
 
 
-def find_unkept(tables: Tables, order: OrderRow, owner: str) -> list[OrderRow]:
-    """Return the orders that an owner gains by keeping an order.
-
-    A linked order with another email address may be meant for somebody else. One that
-    is still pending gets its original's owner when it is placed.
-    """
-    found = {order.log_index: order}
-    unvisited = deque([order])
-    while unvisited:
-        for row in _find_linked(tables, unvisited.popleft()):
-            is_free = row.username == owner or not owners.has_account(row.username)
-            is_new = row.log_index not in found and row.placed_at is not None
-            if is_new and is_free and owners.may_open(tables, order, row):
-                found[row.log_index] = row
-                unvisited.append(row)
-    return [row for row in found.values() if row.username != owner]
-
-
-def _find_linked(tables: Tables, order: OrderRow) -> list[OrderRow]:
-    """Return an order's exchanges, successors and additions.
-
-    These include the additions that it has taken over from an order that it replaces.
-    """
-    linked = filter(is_dependent, find_copies(tables, order))
-    return [*linked, *find_additions(tables, order)]
-
-
-def _keep(tables: Tables, index: int, now: int, command: KeepOrder) -> CommandResult:
+def _keep(tables: Tables, index: int, now: int, command: KeepLink) -> CommandResult:
     found = find_order(tables, now, command)
     if isinstance(found, CommandRejected):
         return found
-    order, owner = found
-    for row in find_unkept(tables, order, owner):
-        owners.transfer(tables, replace(row, assigned_by=owners.BY_LINK), owner)
+    order, user = found
+    if (alias := kept.find_alias(tables, user)) and order.username != user:
+        tables.put(kept.KeptOrderRow(alias, order.log_index, command.access_key))
     return NoResult()
+
+
+def _drop(tables: Tables, index: int, now: int, command: DropLink) -> None:
+    alias = kept.find_alias(tables, command.username)
+    if alias is None or (order := orders.by_id(tables, command.order)) is None:
+        return
+    if row := tables.get(kept.KeptOrderRow, (alias, order.log_index)):
+        tables.remove(row)
+
+
+def _join(
+    tables: Tables, index: int, now: int, command: JoinOrders
+) -> CommandRejected | None:
+    owner = command.username
+    if is_guest(owner):
+        if _is_fenced(tables, owner, command.ticket):
+            return _FENCED
+    elif (account := accounts.find(tables, owner)) is None or (
+        account.email != command.email
+    ):
+        return None  # The account has been deleted or changed since the login.
+    guest_orders.join(tables, now, command.guest_session, owner, command.email)
+    return None
 
 
 def _add_shard(
@@ -176,4 +201,6 @@ def _fence(tables: Tables, index: int, now: int, command: FenceAlias) -> None:
         tables.put(FenceRow(command.alias, command.ticket))
 
 
-SHARD: Final = Part((FenceRow,), (_keep, _add_shard, _fence))
+SHARD: Final = Part(
+    (FenceRow, kept.KeptOrderRow), (_keep, _drop, _join, _add_shard, _fence)
+)

@@ -65,6 +65,9 @@ class Lock(IntEnum):
     and a command that waited while its order was transferred holds the former owner's.
     """
 
+    GUEST_ORDERS = auto()
+    """Lock all orders of the command's ``guest_session``, for the same reasons."""
+
     LINKED_ORDERS = auto()
     """Lock the additions, exchanges and successors of ``order``, and theirs in turn."""
 

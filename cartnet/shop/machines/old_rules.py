@@ -259,3 +259,8 @@ REPEATED_ERASURE: Final = Capability(versions.V16)
 
 INTERRUPTION_REVIEWS: Final = Capability(versions.V16)
 """A long interruption begins a review, and skips numbers by the shop's busiest day."""
+
+PROVEN_OWNERS: Final = Capability(versions.V16)
+"""An account gains a guest's order only with the guest's session and email address. An
+order's new owner or private link is recorded for a later restore.
+"""

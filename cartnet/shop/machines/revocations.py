@@ -15,11 +15,20 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import old_rules
 
 Kind = Literal[
-    "token", "webhook", "staff", "login", "account", "order", "unsubscribe", "consent"
+    "token",
+    "webhook",
+    "staff",
+    "login",
+    "account",
+    "order",
+    "access",
+    "unsubscribe",
+    "consent",
 ]
 """The kinds of subject. ``login`` is a changed password, email address or second
-factor, ``staff`` is a loss of rights, and ``consent`` is an order's marketing consent
-that an unsubscribe has voided. The others were removed or erased.
+factor, ``staff`` is a loss of rights, ``access`` is an order's new owner or private
+link, and ``consent`` is an order's marketing consent that an unsubscribe has voided.
+The others were removed or erased.
 """
 
 Key = tuple[str, int]

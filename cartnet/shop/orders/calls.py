@@ -95,7 +95,7 @@ class GetOrderArgs(Arguments, frozen=True):
 
 
 class OwnedOrderArgs(GetOrderArgs, frozen=True):
-    """Selects an order, if it belongs to the account with the alias ``owner``."""
+    """Selects an order, if the account with the alias ``owner`` owns or keeps it."""
 
     owner: SingleLine
 
@@ -218,6 +218,8 @@ class ListEventsArgs(Arguments, frozen=True):
 class CancelOrderArgs(Arguments, frozen=True):
     """The arguments of ``cancel_order``.
 
+    Only balancers may set ``alias``, which replaces the session on another shard.
+
     :ivar restock: Whether the items go back into stock. That includes units that came
         back in an exchange without ``restock_returned``, so send false if you have
         restocked those yourself.
@@ -240,6 +242,7 @@ class CancelOrderArgs(Arguments, frozen=True):
     to_cart: Flag | None = None
     unless: _States | None = None
     returned: Flag | None = None
+    alias: Annotated[Trusted[SingleLine], Since(versions.V16)] | None = None
 
 
 class ShipOrderArgs(Arguments, frozen=True):
@@ -437,8 +440,8 @@ LIST_ORDERS: Final = Call(
     "list_orders",
     ListOrdersArgs,
     "shopper",
-    "List the caller's orders, newest first. Pass `next` as `before` to get the"
-    " next page",
+    "List the caller's orders, newest first, with those from `keep_order`. Pass `next`"
+    " as `before` to get the next page",
     OrdersPage,
     http="GET /orders",
     errors=("not_found",),

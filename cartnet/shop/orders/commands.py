@@ -170,6 +170,7 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
         version 8.
     :ivar unless: The states in which to refuse: ``shipped``, ``paid`` and, since format
         version 15, ``unreturned``.
+    :ivar alias: The customer, if her account and her session are on another shard.
     """
 
     call = "cancel_order"
@@ -181,6 +182,7 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
     by: str | None = None
     to_cart: bool | None = None
     unless: Annotated[tuple[str, ...] | None, Since(versions.V9)] = None
+    alias: Annotated[str | None, Since(versions.V16)] = None
 
 
 class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):

@@ -104,6 +104,8 @@ def correct(
     if order.counted_changes >= ORDER_CHANGES_MAX and not is_objection:
         return CHANGED_TOO_OFTEN
     kind = "text_corrected" if with_contact == order else "corrected"
+    if corrected.access_key != order.access_key:
+        owners.record_new_access(tables, now, order)
     events.record(
         tables,
         now,
@@ -127,6 +129,8 @@ def follow(
     if isinstance(corrected, CommandRejected) or corrected == order:
         return
     keeps_link = corrected.access_key == order.access_key
+    if not keeps_link:
+        owners.record_new_access(tables, now, order)
     corrected = owners.release_if_mistaken(tables, order, corrected)
     events.record(
         tables, now, corrected, "corrected", by, unmailed=keeps_link, followed=True

@@ -124,9 +124,9 @@ class OrderHandlers:
                 linked = with_additions(tables, row, linked)
                 holds = HoldReader(tables, [row], now)
                 return as_placed(for_staff(holds.add_to(row, linked)))
-            if (found := orders.find(tables, customer, order)) is None:
+            if (found := orders.find_listed(tables, customer, order)) is None:
                 raise ApiError("not_found", "You have no such order.")
-            return as_placed(for_customer(found))
+            return as_placed(found)
 
         return await self._dispatcher.read_response(context, query)
 
@@ -205,7 +205,8 @@ class OrderHandlers:
 
     async def _propose_and_restock(self, context: RequestContext[_Change]) -> Order:
         """Propose a change to an order, and wait for any restock that it starts."""
-        session = None if context.args.by else self._dispatcher.session_hash(context)
+        is_checked = context.args.by or getattr(context.args, "alias", None)
+        session = None if is_checked else self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
         result = await self._steps.propose(context, command)
         if not isinstance(result, RestockBegun):

@@ -89,7 +89,8 @@ def _cancel_or_pay(
 
     The session is checked first, so that only its owner learns whether an order exists.
     """
-    user = command.by or session_user(tables, command.session, now)
+    alias = command.alias if isinstance(command, CancelOrder) else None
+    user = command.by or alias or session_user(tables, command.session, now)
     if user is None:
         return UNAUTHENTICATED
     order = orders.by_id(tables, command.order)

@@ -12,16 +12,16 @@ from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
 from cartnet.shop.accounts.tables import AccountRow
-from cartnet.shop.machines import old_rules
+from cartnet.shop.machines import old_rules, revocations
 from cartnet.shop.orders import contacts, events
-from cartnet.shop.orders.links import link_of
+from cartnet.shop.orders.links import is_dependent, link_of
 from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
 BY_STAFF: Final = "staff"
 BY_LINK: Final = "link"
-"""The values of an order's ``assigned_by``."""
+"""The values of an order's ``assigned_by``. Only release 0.14.0 set the second."""
 
 
 def has_account(username: str) -> bool:
@@ -90,6 +90,33 @@ def transfer(tables: Tables, order: OrderRow, username: str) -> OrderRow:
     return transferred
 
 
+def record_new_access(tables: Tables, now: int, order: OrderRow) -> None:
+    """Record an order's new owner or private link, so that no restore undoes it."""
+    if old_rules.PROVEN_OWNERS.is_available(group.version(tables)):
+        revocations.record(tables, "access", order.order_id, order.placed_at or 0, now)
+
+
+def is_addressed_to(
+    tables: Tables, order: OrderRow, username: str, email: str | None
+) -> bool:
+    """Return whether an order is for the user with an email address, ignoring case.
+
+    An addition, an exchange or a successor without an address is for its original's
+    owner.
+    """
+    if (own := _email_of(order)) is not None:
+        return own == contacts.fold_term(email or "")
+    original = tables.get(OrderRow, order.copied_from) if is_dependent(order) else None
+    return original is not None and original.username == username
+
+
+def release(tables: Tables, order: OrderRow) -> OrderRow:
+    """Pass an order to a new guest, and return its new row."""
+    digest = sha256(f"released {order.order_id}".encode()).hexdigest()
+    guest = GUEST_PREFIX + digest[:32]
+    return transfer(tables, replace(order, assigned_by=None), guest)
+
+
 def release_if_mistaken(tables: Tables, old: OrderRow, corrected: OrderRow) -> OrderRow:
     """Pass an assigned order to a new guest, if it is now addressed to somebody else.
 
@@ -104,8 +131,7 @@ def release_if_mistaken(tables: Tables, old: OrderRow, corrected: OrderRow) -> O
         or _suits_account(tables, corrected, old.username)
     ):
         return corrected
-    guest = GUEST_PREFIX + sha256(f"released {old.order_id}".encode()).hexdigest()[:32]
-    return transfer(tables, replace(corrected, assigned_by=None), guest)
+    return release(tables, corrected)
 
 
 def _suits_account(tables: Tables, order: OrderRow, username: str) -> bool:

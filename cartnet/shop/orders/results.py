@@ -549,6 +549,8 @@ class Order(msgspec.Struct, Staged, frozen=True, omit_defaults=True):
     :ivar due_at: The time at which the payment on invoice is due. It is set by the
         first shipment, handover or invoice of the unpaid order, and never changes. An
         order that is still unpaid 24 hours later is overdue.
+    :ivar by_link: Whether the caller's account only lists the order, from
+        ``keep_order``. It then has the rights of the private link, and no others.
     :ivar state: The order's stage, what is still owed, and what the caller can do next.
         It is derived from the other fields, and can be absent while the shop is being
         upgraded from release 0.14.0.
@@ -615,6 +617,7 @@ class Order(msgspec.Struct, Staged, frozen=True, omit_defaults=True):
     invoice_days: int | None = None
     due_at: int | None = None
     state: OrderState | None = None
+    by_link: bool = False
 
     def counts_as_test(self) -> bool:
         """Return whether it is a test order, or was paid in Stripe's test mode."""

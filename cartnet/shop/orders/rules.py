@@ -22,7 +22,7 @@ from cartnet.shop.checkout.commands import Allocated, BeginCheckout, RequestedLi
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.documents.rules import invoices_in_advance
 from cartnet.shop.machines import old_rules
-from cartnet.shop.orders import contacts, owners
+from cartnet.shop.orders import contacts, kept, owners
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.copies import with_additions, with_exchanges, with_successor
 from cartnet.shop.orders.due_dates import with_due_date
@@ -39,7 +39,7 @@ from cartnet.shop.orders.tables import (
     PaymentSessionRow,
     ShardCountersRow,
 )
-from cartnet.shop.orders.views import for_download
+from cartnet.shop.orders.views import for_customer, for_download, for_link_holder
 from cartnet.shop.pricing.order_prices import encode_breakdown
 from cartnet.shop.pricing.results import Choice
 from cartnet.shop.refunds import restocks
@@ -75,6 +75,23 @@ def find(tables: Tables, username: str | None, order: str) -> Order | None:
     return with_exchanges(tables, found, response)
 
 
+def find_listed(tables: Tables, user: str, order: str) -> Order | None:
+    """Return an order as a user sees it, if she owns it or keeps its link."""
+    if (own := find(tables, user, order)) is not None:
+        return for_customer(own)
+    row = by_id(tables, order)
+    if row is None or not kept.is_kept(tables, user, row):
+        return None
+    found = find(tables, None, order)
+    return found and for_link_holder(found)
+
+
+def to_listed(tables: Tables, user: str, order: OrderRow) -> Order:
+    """Return an order that a user owns or keeps, as her list shows it."""
+    view = for_download if order.username == user else for_link_holder
+    return view(to_response(tables, order))
+
+
 def list_page(tables: Tables, username: str, limit: int, before: str | None) -> Orders:
     """Return up to ``limit`` of a user's orders as she sees them, newest first.
 
@@ -99,8 +116,13 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
         (username, below, limit + 1),
     )
     indexes = [row[0] for row in tables.cursor.fetchall()]
+    newest = "log_index < ? ORDER BY log_index DESC LIMIT ?"
+    indexes += [
+        row.log_index for row in kept.select(tables, username, newest, below, limit + 1)
+    ]
+    indexes.sort(reverse=True)
     page = page_by_size(
-        for_download(to_response(tables, _existing_row(tables, index)))
+        to_listed(tables, username, _existing_row(tables, index))
         for index in indexes[:limit]
     )
     assert page or not indexes, "one order always fits"

@@ -80,6 +80,9 @@ IS_OWED_ON_INVOICE: Final = (
 No older release writes these orders, so ``is_settled`` is conclusive for them.
 """
 
+WAS_GIVEN_BY_LINK: Final = "assigned_by = 'link'"
+"""The SQL condition of an index of the orders whose owners may have only their link."""
+
 HELD_NUMBER: Final = "(number + 0)"
 """The number by which held orders are paged. Only their own index has this expression,
 so neither engine walks the index of all order numbers.
@@ -177,6 +180,11 @@ class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
             f" WHERE {IS_OWED_ON_INVOICE}",
             Since(versions.V15),
         ),
+        (
+            "orders_given_by_link ON orders (username, log_index)"
+            f" WHERE {WAS_GIVEN_BY_LINK}",
+            Since(versions.V16),
+        ),
         "orders_outside_books ON orders (log_index)"
         " WHERE invoice_at IS NULL AND placed_at IS NOT NULL",
     ),
@@ -228,9 +236,9 @@ class OrderRow(msgspec.Struct, Staged, frozen=True, gc=False):
     :ivar source: The ``Source`` from which its customer came, as JSON, or null.
     :ivar is_trial: 1 if it came through a trial link, or follows from a test order. It
         is then a test order, unless its payment has a ``livemode`` of 1.
-    :ivar assigned_by: How its owner got it without placing it, or null. It is "link" if
-        that goes back to ``keep_order``, and otherwise "staff". A corrected email
-        address can undo both.
+    :ivar assigned_by: "staff" if staff gave it to its owner, which a corrected email
+        address can undo. "link" marks an order that ``keep_order`` gave away in release
+        0.14.0, until a job has settled it. It is otherwise null.
     :ivar added_to: The log index of the first order, if a replacement has made this one
         an addition to it. Any other addition's first order is ``copied_from``.
     :ivar return_plan: The ``ReturnPlan`` of its cancellation as JSON, with the units

@@ -36,6 +36,11 @@ def for_customer(order: Order) -> Order:
     return for_download(order if order.source is None else replace(order, source=None))
 
 
+def for_link_holder(order: Order) -> Order:
+    """Return what an account sees of an order that it keeps by its private link."""
+    return replace(for_customer(order), by_link=True)
+
+
 def for_download(order: Order) -> Order:
     """Remove staff's names, notes and holds, disputes, and why refunds failed.
 

@@ -137,7 +137,9 @@ class PaymentRoutes:
         assert self._stripe is not None
         caller = await self._rights.find(context.request.session, context.deadline)
         if "orders" not in caller.rights:
-            await self._read_own_order(context, None)
+            response = await self._read_own_order(context, None)
+            if order_calls.GET_ORDER.decode_response(response).by_link:
+                return
         await self._stripe.end_session(context.args.order)
 
     async def _confirm(

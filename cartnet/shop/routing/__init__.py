@@ -6,5 +6,6 @@ Read in this order::
 
     routes.py     the table of routes, and the default routes
     forwarder.py  forwards a request to a group
+    reach.py      finds out which shards respond
     rights.py     checks a caller's staff rights
 """

@@ -87,7 +87,9 @@ class Terms:
             arguments["address"] = chosen.address
         if chosen.shipping_method is not None:
             arguments["shipping_method"] = chosen.shipping_method
-        if chosen.handed_over and self.may_charge:
+        if chosen.handed_over:
+            if not self.may_charge:
+                raise ApiError("forbidden", "A handover needs the right `payments`.")
             arguments["handed_over"] = True
         elif chosen.handed_over is not None:
             arguments.pop("handed_over", None)

@@ -31,6 +31,7 @@ The commands and their own checks::
     later_data.py      collects the facts from the data that a restore leaves behind
     timelines.py       recognises a clone among that data
     carry_over.py      repeats the later revocations, erasures and unsubscribes
+    order_access.py    repeats the later owners and private links of orders
     dropped.py         finds the changes of money and goods that a restore leaves out
     dropped_edits.py   finds the settings, items and accounts that it leaves out
     dropped_report.py  lists those losses, by time and by order number

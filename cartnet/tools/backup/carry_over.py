@@ -5,7 +5,7 @@ The records are copied too, so that a further restore finds them.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 from typing import Any, Final
 
@@ -26,12 +26,13 @@ from cartnet.shop.accounts.totp.tables import FactorRow, OneTimeCodeRow
 from cartnet.shop.customers import deletion, guest_data, released_names
 from cartnet.shop.machines import daily_notices
 from cartnet.shop.machines.revocations import Key, Kind, RevocationRow, hash_subject
-from cartnet.shop.orders import contacts
+from cartnet.shop.orders import contacts, kept
 from cartnet.shop.orders.steps import tables as steps
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX, with_implied_rights
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
 from cartnet.shop.webhooks.tables import WebhookRow
+from cartnet.tools.backup.order_access import LaterAccess, describe
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 _KINDS: Final = {
@@ -53,6 +54,7 @@ class LaterGroup:
     """One group's records in later data, and the rows that they refer to.
 
     :ivar accounts: the accounts whose logins have changed, by username.
+    :ivar access: the later owners and links of its orders, if it is a shard.
     """
 
     def __init__(self, backup: BackupReader, part: GroupPart) -> None:
@@ -68,6 +70,9 @@ class LaterGroup:
             for row in self._rows.pop(AccountRow, [])
             if hash_subject("login", row.username) in subjects
         }
+        records = {(row.subject, row.created_at) for row in self.rows(RevocationRow)}
+        is_shard = part.kind == "shard"
+        self.access = LaterAccess(backup, part.name, records) if is_shard else None
 
     def rows[S: msgspec.Struct](self, kind: type[S]) -> list[S]:
         return self._rows[kind]
@@ -96,10 +101,15 @@ def carry_over(shop: ShopCopy, later: Iterable[LaterGroup], made_at: int) -> lis
     assert inventory is not None, "every group has this row from the start"
     changes: list[str] = []
     done: list[_CarryOver] = []
+    accounts = {
+        other_shards.alias_of(account)
+        for shard in shop.shards
+        for account in shard.objects.select(AccountRow, "username NOT LIKE '~%'")
+    }
     for source in sorted(later, key=lambda each: not each.has_credentials):
         if copy := shop.groups.get(source.name):
             step = _CarryOver(shop, copy, source, inventory.restored_at, made_at)
-            changes += step.run()
+            changes += step.run(accounts)
             done.append(step)
     # Accounts come last, because they may have orders to erase on any shard.
     for step in done:
@@ -113,10 +123,6 @@ def carry_over(shop: ShopCopy, later: Iterable[LaterGroup], made_at: int) -> lis
         *(f"  {one_line(each)}" for each in changes),
         *dict.fromkeys(warnings),
     ]
-
-
-def _describe(order: OrderRow) -> str:
-    return f"order {order.number or '-'} ({order.order_id})"
 
 
 def _has_orders(copy: GroupCopy, username: str) -> bool:
@@ -150,8 +156,13 @@ class _CarryOver:
             if row.at >= since and (known is None or known.at < row.at):
                 self._records[key] = row
 
-    def run(self) -> Iterator[str]:
-        """Apply all records, but leave the deletions to :meth:`delete_accounts`."""
+    def run(self, accounts: Collection[str]) -> Iterator[str]:
+        """Apply all records, but leave the deletions to :meth:`delete_accounts`.
+
+        :param accounts: the aliases of the restored accounts on all shards.
+        """
+        if self._later.access is not None:
+            yield from self._later.access.apply(self._tables, self._records, accounts)
         if self._copy is self._inventory:
             yield from self._revoke_tokens()
             yield from self._reduce_staff()
@@ -253,7 +264,7 @@ class _CarryOver:
             # A clone or a snapshot may have given this id to another order.
             if order.placed_at and not self._has_record("order", id_, order.placed_at):
                 continue
-            name = _describe(order)
+            name = describe(order)
             if guest_data.open_ids(tables, now, [order]):
                 self._warn(
                     f"The customer of {name} was erased later, but the order is open in"
@@ -284,7 +295,7 @@ class _CarryOver:
             if contact.marketing_consent is not None:
                 encoded = contacts.encode(replace(contact, marketing_consent=None))
                 self._tables.put(replace(order, contact=encoded))
-                yield f"removed the marketing consent from {_describe(order)}"
+                yield f"removed the marketing consent from {describe(order)}"
 
     def _delete_account(self, account: AccountRow) -> Iterator[str]:
         """Delete an account. If it still has orders, only end its access."""
@@ -294,8 +305,11 @@ class _CarryOver:
             inventory.remove(member)
             yield f"removed {name} from the staff"
         alias = other_shards.alias_of(account)
-        has_kept_orders = any(_has_orders(shard, alias) for shard in self._shards)
-        if not (has_kept_orders or _has_orders(self._copy, name)):
+        has_others = any(_has_orders(shard, alias) for shard in self._shards)
+        if not (has_others or _has_orders(self._copy, name)):
+            for shard in self._shards:
+                kept.drop_all(shard.objects, alias)
+                shard.objects.flush()
             erase_user(self._tables, name)
             yield f"deleted the account {name}"
             return

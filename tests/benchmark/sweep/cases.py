@@ -230,6 +230,7 @@ _SHOPPING: Final[_Cases] = {
         shop, "coffee", expect=GRINDS[0], **_CHECKOUT
     ),
     "login": lambda shop: given(username=shop.username),
+    "login: by address": lambda shop: given(username=f"{shop.username}@example.com"),
     "logout": _with_account(),
     "change_account": _with_account(email="new@example.com", password=PASSWORD),
     "change_password": _with_account(new_password=PASSWORD[::-1]),
@@ -499,6 +500,7 @@ _ORDERS: Final[_Cases] = {
     "find_buyers: no match": given(text=MISSING),
     "view_order": _with_link,
     "keep_order": _with_link,
+    "drop_kept_order": lambda shop: given(order=_guests_order(shop)["id"]),
     "cancel_order": _order("unpaid"),
     "cancel_order: paid": lambda shop: _order("paid", caller=shop.operator)(shop),
     "mark_order": _order("paid", delivery="packed"),

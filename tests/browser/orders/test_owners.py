@@ -1,4 +1,4 @@
-"""Orders reach an account by a login, a private link or the form for new orders."""
+"""Orders reach an account by the form for new orders, and on any shard."""
 
 import json
 
@@ -6,13 +6,11 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.browsers import (
-    PASSWORD,
     UNREPLICATED,
     ShopHelper,
     expect_to_fit,
     log_in,
     open_browsers,
-    violations,
 )
 from tests.browser.keyboard import press, type_text
 from tests.browser.operator_page import dialog, open_page
@@ -44,58 +42,8 @@ def order_as_guest(page, email="robin@example.org"):
     return api.post("/api/v1/checkout", data={"contact": contact}).json()
 
 
-def open_link(page, order):
-    page.goto(f"/#/orders/{order['id']}?key={order['access_key']}")
-
-
-def fill_login(page, user):
-    page.get_by_label("Username").fill(user)
-    page.get_by_label("Password", exact=True).fill(PASSWORD)
-    page.get_by_role("main").get_by_role("button", name="Log in").click()
-
-
 def toasts(page):
     return page.get_by_role("region", name="Notifications")
-
-
-def row(page, order):
-    return page.locator(f'[data-order="{order["id"]}"]')
-
-
-def test_a_login_keeps_the_guests_orders_even_across_a_reload(browsers, shop):
-    browsers.allow_error("503")
-    page = browsers.page()
-    order = order_as_guest(page)
-    down = {"error": {"code": "unavailable", "message": "Down."}}
-    page.route("**/keep", lambda route: route.fulfill(status=503, json=down))
-    page.goto("/#/login?next=orders")
-
-    with page.expect_request("**/keep"):
-        fill_login(page, shop.create_account())
-    page.unroute("**/keep")
-    page.reload()
-
-    expect(row(page, order)).to_be_visible()
-    assert page.evaluate("localStorage.getItem('cartnet.keeping')") is None
-
-
-def test_a_private_link_offers_to_add_the_order(browsers, shop):
-    first, second = (order_as_guest(browsers.page()) for _ in range(2))
-    page = browsers.page(width=360)
-    add = page.get_by_role("button", name="Add to my account")
-
-    open_link(page, first)
-    expect(add).to_be_visible()
-    expect_to_fit(page)
-    assert violations(page) == []
-    add.click()
-    fill_login(page, shop.create_account())
-    expect(row(page, first)).to_be_visible()
-
-    open_link(page, second)
-    add.click()
-    expect(toasts(page)).to_contain_text("The order is now in your account.")
-    expect(add).to_have_count(0)
 
 
 def test_a_missing_shard_is_reported_and_stops_the_download(browsers, shop):
@@ -203,8 +151,10 @@ def test_an_unticked_account_keeps_its_order_on_another_shard(browsers, shop):
             guest.context.clear_cookies()
             order = order_as_guest(guest, email := f"kim{number}@example.org")
             call("cancel_order", {"order": order["id"]})
-            link = {"order": order["id"], "access_key": order["access_key"]}
-            if customer.call("keep_order", link)["user"] != user:
+            call("change_account", {"user": user, "email": email})
+            log_in(guest, user)
+            call("change_account", {"user": user, "email": ""})
+            if customer.call("get_order", {"order": order["id"]})["user"] != user:
                 break
         else:
             pytest.fail("no guest was on another shard")
@@ -228,7 +178,3 @@ def test_an_unticked_account_keeps_its_order_on_another_shard(browsers, shop):
         f"Account {user}"
     )
     expect(page.get_by_role("region", name="History")).to_contain_text(user)
-    page.get_by_role("button", name="Correct details").click()
-    expect(dialog(page, "Correct order")).to_contain_text(
-        "leaves the customer's account"
-    )

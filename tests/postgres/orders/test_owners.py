@@ -26,6 +26,7 @@ class OwnerTests(DatabaseTestCase):
             self.addCleanup(process.groups.stop)
             await process.open()
         self.shop, self.other = self.processes
+        self.guests = {}
         await self.shop.staff("change_settings", expected_version=0, **GERMANY)
 
     async def sign_up(self, username):
@@ -39,12 +40,18 @@ class OwnerTests(DatabaseTestCase):
             guest = (await self.shop.ask("create_guest", None))["session"]
             if (shard_of(guest) == shard_of(account)) == is_at_home:
                 await self.shop.ask("add_to_cart", guest, item="A", quantity=1)
-                return await self.shop.ask("checkout", guest, **BUYER)
+                order = await self.shop.ask("checkout", guest, **BUYER)
+                self.guests[order["id"]] = guest
+                return order
         raise AssertionError("the shop needs two shards")
 
     def keep(self, process, session, order):
         link = {"order": order["id"], "access_key": order["access_key"]}
         return process.ask("keep_order", session, **link)
+
+    def join(self, process, username, order):
+        login = {"username": username, **PASSWORD}
+        return process.ask("login", self.guests[order["id"]], **login)
 
     def add_to(self, process, order):
         link = {"copied_from": order["id"], "ships_with": order["id"]}
@@ -69,17 +76,23 @@ class OwnerTests(DatabaseTestCase):
         orders = [await self.buy_as_guest(kim, is_at_home=b) for b in (True, False)]
         self.assertEqual(await self.ids(kim), [])
         for order in orders:
-            await self.keep(self.shop, kim, order)
+            await self.join(self.shop, "kim", order)
         orders.append(await self.shop.staff("create_order", user="kim", **ORDER))
-        self.assertEqual(await self.ids(kim), sorted(each["id"] for each in orders))
+        kept = [await self.buy_as_guest(kim, is_at_home=b) for b in (True, False)]
+        for order in kept:
+            await self.keep(self.shop, kim, order)
+        self.assertEqual(await self.ids(kim), sorted(e["id"] for e in orders + kept))
 
         await self.shop.ask("change_account", kim, email="k@example.com", **PASSWORD)
-        for order, name in zip(orders, ("kim", "kim", "k"), strict=True):
-            cancelled = await self.shop.staff("cancel_order", order=order["id"])
-            self.assertEqual(cancelled["contact"]["email"], f"{name}@example.com")
+        for order in orders:
+            staff_or_kim = self.shop.operator if "staff_entry" in order else kim
+            done = await self.shop.ask("cancel_order", staff_or_kim, order=order["id"])
+            self.assertEqual(done["contact"]["email"], "k@example.com")
         await self.other.ask("delete_account", kim, **PASSWORD)
 
         self.assertEqual([await self.owner(each) for each in orders], ["~"] * 3)
+        for order in kept:
+            self.assertEqual(await self.owner(order), order["user"])
         self.assertEqual(await self.ids(await self.sign_up("kim")), [])
 
     async def test_two_accounts_and_an_addition_race_for_an_order(self):
@@ -91,35 +104,35 @@ class OwnerTests(DatabaseTestCase):
 
             *outcomes, later = await concurrently(
                 [
-                    outcome(self.keep(self.shop, kim, order)),
-                    outcome(self.keep(self.other, lee, order)),
+                    outcome(self.join(self.shop, "kim", order)),
+                    outcome(self.join(self.other, "lee", order)),
                     self.add_to(self.other, order),
                 ]
             )
 
-            self.assertEqual(sorted(outcomes), ["has_account", "ok"])
+            self.assertEqual(outcomes, ["ok", "ok"])
             owners = {await self.owner(each) for each in (order, earlier, later)}
             self.assertEqual(len(owners), 1)
         self.assertEqual(len(await self.ids(kim) + await self.ids(lee)), 18)
 
-    async def test_keeping_an_order_races_with_the_accounts_deletion(self):
+    async def test_a_join_races_with_the_accounts_deletion(self):
         await self.open()
         for user in "ann", "ben", "cat", "dan":
             session = await self.sign_up(user)
             orders = [await self.buy_as_guest(session, is_at_home=False) for _ in "12"]
             for order in orders:
                 await self.shop.staff("cancel_order", order=order["id"])
-            await self.keep(self.shop, session, orders[0])
+            await self.join(self.shop, user, orders[0])
 
-            kept, _ = await concurrently(
+            await concurrently(
                 [
-                    outcome(self.keep(self.shop, session, orders[1])),
+                    outcome(self.join(self.shop, user, orders[1])),
                     self.other.staff("delete_account", user=user),
                 ]
             )
 
-            owner = await self.owner(orders[1])
-            self.assertIn(owner, ["~"] if kept == "ok" else ["~", orders[1]["user"]])
+            self.assertEqual(await self.owner(orders[0]), "~")
+            self.assertIn(await self.owner(orders[1]), ["~", orders[1]["user"]])
 
     async def test_an_order_for_an_account_races_with_its_deletion(self):
         await self.open()

@@ -219,10 +219,16 @@ class CommonPasswordTests(MarketCase):
         self.ask("change_password", self.jess, **CHANGE)
         self.ask("reset_password", **self.reset_args())
 
-    def test_customers_may_use_one(self) -> None:
+    def test_the_storefront_refuses_one_to_customers_too(self) -> None:
         self.ask("put_staff", self.operator, user="jess", rights=[])
-        self.ask("change_password", self.jess, refuse_common=True, **CHANGE)
-        self.ask("reset_password", refuse_common=True, **self.reset_args())
+        for call, session, args in (
+            ("change_password", self.jess, CHANGE),
+            ("reset_password", None, self.reset_args()),
+            ("create_account", None, {"username": "lou", "password": "password"}),
+        ):
+            code = self.refused(call, session, refuse_common=True, **args)
+            self.assertEqual(code, "bad_request")
+        self.ask("create_account", username="lou", password=RARE, refuse_common=True)
 
     def test_staff_cannot_change_to_one(self) -> None:
         args = CHANGE | {"refuse_common": True}
@@ -238,7 +244,3 @@ class CommonPasswordTests(MarketCase):
         self.ask("reset_password", **args | {"password": RARE})
         login = self.ask("login", username="jess", password=RARE)
         self.assertEqual(set(login), {"session", "user"})
-
-    def test_a_wrong_link_does_not_reveal_staff(self) -> None:
-        args = self.reset_args() | {"refuse_common": True, "reset_token": "x" * 43}
-        self.assertEqual(self.refused("reset_password", None, **args), "not_found")

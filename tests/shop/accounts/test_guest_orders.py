@@ -13,6 +13,7 @@ from cartnet.shop.orders.commands import CancelOrder
 from tests.shop.log_fixture import START, shard
 
 CONTACT = '{"email":"guest@example.org"}'
+EMAIL = "Guest@example.org"
 TAKEN = Allocated((AllocatedLine("A", "Apple", 1, 100),), 100, START)
 
 
@@ -39,7 +40,7 @@ def test_decided_orders_move_and_a_pending_one_stays():
     group.do(CancelOrder(None, None, by_staff, by="clerk"))
     pending = begin(group, "session")
 
-    group.do(CreateAccount("ann", "hash", None, guest_session="session"))
+    group.do(CreateAccount("ann", "hash", None, EMAIL, guest_session="session"))
 
     users = [find(group, each).user for each in (unpaid, cancelled, pending)]
     assert users == ["ann", "ann", "~guest"]
@@ -53,7 +54,7 @@ def test_only_a_guests_session_gives_orders_away():
     group = shard()
     order = place(group, group.log_in("bob", "session"))
 
-    group.do(CreateAccount("ann", "hash", None, guest_session="session"))
-    group.do(CreateAccount("eve", "hash", None, guest_session="unknown"))
+    group.do(CreateAccount("ann", "hash", None, EMAIL, guest_session="session"))
+    group.do(CreateAccount("eve", "hash", None, EMAIL, guest_session="unknown"))
 
     assert find(group, order).user == "bob"

@@ -1,14 +1,12 @@
 """A restore meets a drop, orders on invoice, and the erasure of their customer."""
 
-from functools import partial
-
+import msgspec
 import pytest
 
-from cartnet.shop.orders import rules as orders
 from tests.shop.crossings.backups import back_up, restore
-from tests.shop.crossings.shop import BUYER, EMAIL, HOUR, bags
+from tests.shop.crossings.shop import BUYER, EMAIL, HOUR, PASSWORD, bags
 from tests.shop.refusals import code_of
-from tests.shop.staff_orders.entries import cancel, enter, link
+from tests.shop.staff_orders.entries import cancel, enter
 
 pytestmark = pytest.mark.full
 
@@ -19,15 +17,14 @@ def buy_bag(shop):
     return shop.ask("checkout", session, **BUYER)
 
 
-def keep_order_on(shop, shard):
-    """Enter a guest's order on invoice on a shard, and let the café keep it."""
-    for _ in range(10):  # Staff cannot choose the shard.
-        order = shop.on_invoice()
-        if shop.groups[shard].query(partial(orders.by_id, order=order["id"])):
-            return shop.ask("keep_order", shop.cafe, **link(shop, order))
-        cancel(shop, order)
-        shop.staff("erase_guest", email=EMAIL)
-    raise AssertionError(f"no order came to {shard}")
+def own_order_on(shop, shard):
+    """Give the café an order on invoice on a shard, as a copy of a guest's order."""
+    guest = shop.wait(shop.clients[shard].call("create_guest", {}, resend=True))
+    session = msgspec.json.decode(guest)["session"]
+    shop.ask("add_to_cart", session, item="kenya", quantity=1, text="Fine")
+    joined = cancel(shop, shop.ask("checkout", session, **BUYER))
+    shop.ask("login", session, username="cafe", **PASSWORD)
+    return shop.on_invoice(copied_from=joined["id"])
 
 
 def test_drop_opens_again_with_its_sale_and_its_whole_stock(shop, tmp_path):
@@ -74,7 +71,7 @@ def test_addition_and_exchange_during_the_backup_leave_no_trace(shop, tmp_path):
 
 @pytest.mark.parametrize("shard", ["s1", "s2"])
 def test_deleted_account_stays_while_its_restored_debts_are_open(shop, tmp_path, shard):
-    first = keep_order_on(shop, shard)
+    first = own_order_on(shop, shard)
     _, added, free = shop.supply(first)
     backup = back_up(shop, tmp_path)
     shop.pay(first), shop.pay(added)
@@ -93,7 +90,7 @@ def test_deleted_account_stays_while_its_restored_debts_are_open(shop, tmp_path,
 
 @pytest.mark.parametrize("shard", ["s1", "s2"])
 def test_deleted_account_goes_again_with_its_finished_orders(shop, tmp_path, shard):
-    first = keep_order_on(shop, shard)
+    first = own_order_on(shop, shard)
     _, added, _ = shop.supply(first)
     shop.pay(first), shop.pay(added)
     backup = back_up(shop, tmp_path)

@@ -303,10 +303,11 @@ class MarkedShop(TableShop):
         self.staff("cancel_order", order=order)
 
     def _keep_orders(self, account):
-        """Add a guest's order from each shard to the account."""
+        """Add a guest's order from each shard to the account, in both ways."""
         for shard in self.shards:
-            order = self.buy(self.create_guest(shard))
+            order = self.buy(guest := self.create_guest(shard))
             self.ask("keep_order", account, **link(self, {"id": order}))
+            self.ask("login", guest, username=USER, password=PASSWORD)
             self.transfer(order, "zqkept")
 
     def _order_through_staff(self):

@@ -1,8 +1,8 @@
-"""``keep_order`` gives a guest's order to an account, on one shard or two."""
+"""``keep_order`` lists a guest's order in an account, on one shard or two."""
 
 import pytest
 
-from cartnet.shop.orders.rules import by_id
+from cartnet.shop.orders.kept import KeptOrderRow
 from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of, reason_of
 from tests.shop.staff_orders.entries import cancel, draft, enter, link, reread
@@ -10,17 +10,25 @@ from tests.shop.staff_orders.entries import cancel, draft, enter, link, reread
 pytestmark = pytest.mark.standard
 
 
-def test_the_account_gets_the_order_and_no_event_is_recorded(shop, shard):
+def count_links(shop):
+    def count(tables):
+        return len(tables.select(KeptOrderRow, "TRUE"))
+
+    return sum(shop.groups[name].query(count) for name in shop.shards)
+
+
+def test_the_account_lists_the_order_as_its_link_shows_it(shop, shard):
     order = shop.buy_as_guest(shard)
+    before = reread(shop, order)
 
     kept = shop.keep(order)
 
-    assert kept == {**order, "user": kept["user"]} == shop.keep(order)
+    shown = shop.ask("view_order", **link(shop, order))
+    assert kept == {**shown, "by_link": True} == shop.keep(order)
     assert shop.ask("get_order", shop.ada, order=order["id"]) == kept
     assert shop.ask("list_orders", shop.ada) == {"orders": [kept], "next": None}
-    found = shop.staff("find_orders", user="Ada")["orders"]
-    assert [each["id"] for each in found] == [order["id"]]
-    assert shop.ask("list_own_product_reviews", shop.ada, order=order["id"])["products"]
+    assert reread(shop, order) == before
+    assert shop.staff("find_orders", user="Ada")["orders"] == []
     assert code_of(shop.ask, "get_order", shop.bob, order=order["id"]) == "not_found"
 
 
@@ -41,145 +49,88 @@ def test_refusals_leave_the_order_and_the_account_alone(shop, shard):
     assert code_of(shop.keep, order, shop.operator) == "forbidden"
     assert code_of(shop.keep, order, "s1.unknown") == "unauthenticated"
 
-    assert reread(shop, order)["user"] == order["user"]
+    assert count_links(shop) == 0
     assert "other_shards" not in shop.ask("get_account", shop.ada)
 
 
 def test_another_accounts_order_is_a_conflict(shop, shard):
-    order = shop.buy_as_guest(shard)
-    shop.keep(order, shop.bob)
+    order = shop.joined(shard)
 
-    assert reason_of(shop.keep, order) == "has_account"
-    assert (shop.ids(), shop.ids(shop.bob)) == (set(), {order["id"]})
+    assert reason_of(shop.keep, order, shop.bob) == "has_account"
+    assert shop.keep(order) == order
+    assert count_links(shop) == 0
 
 
-def test_an_erased_order_is_not_found(shop, shard):
-    order = shop.buy_as_guest(shard)
+def test_an_erased_order_is_neither_found_nor_listed(shop, shard):
+    order = shop.kept(shard)
     private = link(shop, order)
     cancel(shop, order)
+
     shop.staff("erase_order", order=order["id"])
 
+    assert shop.ids() == set()
     assert code_of(shop.ask, "keep_order", shop.ada, **private) == "not_found"
 
 
-def test_linked_orders_follow_if_they_have_the_same_address(shop, shard):
-    order = shop.buy_as_guest(shard)
-    addition = shop.add_to(order, "ADA@example.com")
-    shop.add_to(order, "eve@example.com")
-    cancel(shop, addition)
-    successor = enter(shop, draft(shop, addition)["arguments"])
-    enter(shop, draft(shop, order)["arguments"])  # A plain copy is its own purchase.
-
+def test_a_forwarded_link_does_not_take_the_order_from_its_buyer(shop, shard):
+    order = shop.buy(guest := shop.new_guest(shard))
+    shop.keep(order, shop.bob)
     shop.keep(order)
 
-    assert shop.ids() == {order["id"], addition["id"], successor["id"]}
+    shop.log_in_after(guest)
+
+    [own] = shop.ask("list_orders", shop.ada)["orders"]
+    [listed] = shop.ask("list_orders", shop.bob)["orders"]
+    assert (own.get("by_link"), listed["by_link"]) == (None, True)
+    assert shop.ask("list_kept_orders", shop.ada) == {"orders": []}
 
 
-def test_typing_an_additions_address_gives_neither_its_link_nor_the_order(shop):
-    order = shop.buy()
-    shop.add_to(order, "bob@example.com")
+def test_dropping_an_order_changes_only_the_accounts_own_list(shop, shard):
+    order, own = shop.kept(shard), shop.joined(shard)
+    shop.keep(order, shop.bob)
 
-    shop.ask("change_account", shop.ada, email="bob@example.com", **PASSWORD)
+    for each in order, order, own:
+        assert shop.ask("drop_kept_order", shop.ada, order=each["id"]) == {}
 
-    changed = shop.ask("get_order", shop.ada, order=order["id"])
-    assert changed["contact"]["email"] == "bob@example.com"
-    assert [each.get("access_key") for each in changed["additions"]] == [None]
-    shop.keep(changed)
-    assert shop.ids() == {order["id"]}
+    assert (shop.ids(), shop.ids(shop.bob)) == ({own["id"]}, {order["id"]})
+    assert code_of(shop.ask, "get_order", shop.ada, order=order["id"]) == "not_found"
 
 
-def test_an_additions_key_does_not_take_the_first_order(shop, shard):
-    addition = shop.add_to(shop.buy_as_guest(shard))
-
-    shop.keep(addition)
-
-    assert shop.ids() == {addition["id"]}
-
-
-def test_a_later_addition_joins_the_kept_order(shop, shard):
+def test_a_new_link_ends_the_listing(shop, shard):
     order = shop.kept(shard)
-    addition = shop.add_to(order)
-    assert shop.ids() == {order["id"], addition["id"]}
-
-
-def test_a_strangers_address_returns_the_orders_to_guests(shop, shard):
-    order = shop.kept(shard)
-    addition = shop.add_to(order)
-    shop.correct(order, EMAIL.upper())
-    assert shop.ids() == {order["id"], addition["id"]}
 
     shop.correct(order, "bob@example.com")
 
     assert shop.ids() == set()
-    shop.keep(order, shop.bob)
-    assert shop.ids(shop.bob) == {order["id"], addition["id"]}
+    assert code_of(shop.ask, "get_order", shop.ada, order=order["id"]) == "not_found"
+    shop.keep(order)
+    assert shop.ids() == {order["id"]}
 
 
-def test_deleting_the_account_waits_for_the_order_and_erases_it(shop, shard):
-    order, own = shop.kept(shard), shop.buy()
-    shop.finish(own)
-    assert code_of(shop.ask, "delete_account", shop.ada, **PASSWORD) == "conflict"
-    assert "contact" in reread(shop, own)
-    shop.finish(order)
-    assert (
-        code_of(shop.ask, "delete_account", shop.ada, password="wrong horse")
-        == "forbidden"
-    )
-    assert "contact" in reread(shop, order)
+def test_linked_orders_and_copies_stay_the_guests(shop, shard):
+    order = shop.kept(shard)
+
+    later = shop.add_to(order), enter(shop, draft(shop, order)["arguments"])
+
+    assert shop.ids() == {order["id"]}
+    assert {each["user"] for each in later} == {order["user"]}
+
+
+def test_the_keeper_is_not_the_account_of_a_draft(shop, shard):
+    order = shop.keep(shop.buy_as_guest(shard), shop.bob)
+
+    for source in {"copy": order["id"]}, {"email": EMAIL}:
+        assert "bob" not in str(shop.staff("draft_order", **source))
+
+
+def test_a_deletion_names_the_kept_orders_and_leaves_no_link(shop):
+    orders = shop.kept("s1"), shop.kept("s2")
+    named = {"orders": [{"id": e["id"], "number": e["number"]} for e in orders]}
+    assert shop.ask("list_kept_orders", shop.ada) == named
+    assert shop.staff("list_kept_orders", user="Ada") == named
+    assert code_of(shop.ask, "list_kept_orders", shop.bob, user="ada") == "forbidden"
 
     shop.ask("delete_account", shop.ada, **PASSWORD)
 
-    assert [reread(shop, each)["user"] for each in (order, own)] == ["~", "~"]
-
-
-def test_a_reused_username_reveals_no_order(shop, shard):
-    order = shop.kept(shard)
-    shop.finish(order)
-    shop.staff("delete_account", user="ada")
-    shop.run(1)
-    shop.ada = shop.log_in("s1", "ada")
-
-    other = shop.kept(shard)
-
-    assert other["user"] == "ada" or other["user"] != order["user"]
-    assert shop.ids() == {other["id"]}
-
-
-def test_the_keeper_cannot_take_the_mails_or_the_link_from_the_buyer(shop, shard):
-    order = shop.keep(shop.buy_as_guest(shard), shop.bob)
-    copy = enter(shop, draft(shop, order)["arguments"])
-    links = [link(shop, each) for each in (order, shop.add_to(order), copy)]
-
-    for email in EMAIL, "bob@example.com":
-        shop.ask("change_account", shop.bob, email=email, **PASSWORD)
-
-    for each in links:
-        assert shop.ask("view_order", **each)["contact"]["email"] == EMAIL
-
-
-def test_the_keeper_can_cancel_only_an_unpaid_order_on_her_own_shard(shop):
-    unpaid, paid, elsewhere = map(shop.kept, ("s1", "s1", "s2"))
-    shop.pay(paid)
-
-    shop.ask("cancel_order", shop.ada, order=unpaid["id"])
-    for order in paid, elsewhere:
-        assert code_of(shop.ask, "cancel_order", shop.ada, order=order["id"])
-
-    statuses = [reread(shop, each)["status"] for each in (unpaid, paid, elsewhere)]
-    assert statuses == ["cancelled", "placed", "unpaid"]
-
-
-def test_an_order_from_the_guests_own_session_follows_the_new_account(shop):
-    guest = shop.ask("create_guest")["session"]
-    order, login = shop.buy(guest), {"username": "kim", **PASSWORD}
-    shop.ask("create_account", guest, email=EMAIL, keep_orders=True, **login)
-    kim = shop.ask("login", **login)["session"]
-
-    shop.ask("change_account", kim, email="new@example.com", **PASSWORD)
-
-    assert reread(shop, order)["contact"]["email"] == "new@example.com"
-
-
-def test_a_guests_idempotency_key_is_not_carried_over(shop, shard):
-    order = shop.kept(shard)
-    assert shop.groups[shard].query(lambda t: by_id(t, order["id"])).key is None
+    assert count_links(shop) == 0
+    assert [reread(shop, each)["contact"]["email"] for each in orders] == [EMAIL] * 2

@@ -1,12 +1,12 @@
 """An account with orders on two shards, while calls fail and shards are down."""
 
 import pytest
-from twisted.internet.defer import fail, succeed
+from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts import rules as account_rules
-from cartnet.shop.accounts.commands import DeleteAccount
-from cartnet.shop.kept_orders.rules import KeepOrder
+from cartnet.shop.accounts.commands import ChangeAccount, DeleteAccount
+from cartnet.shop.kept_orders.rules import AddOtherShard, JoinOrders
 from cartnet.shop.shards.clients import ShardClients
 from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of
@@ -32,7 +32,7 @@ def take_down(monkeypatch, name, **details):
 def test_pages_list_each_order_once_and_newest_first(shop, limit):
     placed = []
     for seconds in 0, 1, 1:
-        placed.append(shop.kept("s2"))
+        placed += [shop.joined("s2"), shop.kept("s2"), shop.kept("s1")]
         shop.run(seconds)
         placed.append(shop.buy(units={"mug": 1}))
 
@@ -51,21 +51,22 @@ def test_pages_list_each_order_once_and_newest_first(shop, limit):
 
 
 def test_a_shard_that_is_down_is_named_and_blocks_the_deletion(shop, monkeypatch):
-    order, own = shop.kept("s2"), shop.buy()
+    order, own = shop.joined("s2"), shop.buy()
     take_down(monkeypatch, "s2")
 
     page = shop.ask("list_orders", shop.ada)
 
     assert page == {"orders": [own], "next": None, "missing_shards": ["s2"]}
     assert code_of(shop.ask, "get_order", shop.ada, order=order["id"]) == "unavailable"
-    assert shop.ask("change_account", shop.ada, **NEW)["email"] == NEW["email"]
+    assert code_of(shop.ask, "change_account", shop.ada, **NEW) == "unavailable"
+    assert shop.ask("get_account", shop.ada)["email"] == EMAIL
     shop.finish(own)
     assert code_of(shop.ask, "delete_account", shop.ada, **PASSWORD) == "unavailable"
     assert reread(shop, own)["user"] == "ada"
 
 
 def test_the_export_for_staff_has_the_orders_on_both_shards(shop):
-    orders = shop.kept("s2"), shop.buy()
+    orders = shop.joined("s2"), shop.buy()
     shop.buy_as_guest("s2")
 
     exported = shop.staff("export_account", user="ada")["orders"]
@@ -74,7 +75,7 @@ def test_the_export_for_staff_has_the_orders_on_both_shards(shop):
 
 
 def test_a_lost_shard_is_skipped(shop, monkeypatch):
-    shop.kept("s2")
+    shop.joined("s2")
     take_down(monkeypatch, "s2", reason="account_lost")
 
     assert shop.ask("list_orders", shop.ada) == {"orders": [], "next": None}
@@ -82,7 +83,7 @@ def test_a_lost_shard_is_skipped(shop, monkeypatch):
 
 
 def test_an_open_order_at_home_protects_those_elsewhere(shop):
-    order = shop.kept("s2")
+    order = shop.joined("s2")
     shop.finish(order)
     shop.buy()
 
@@ -91,7 +92,7 @@ def test_an_open_order_at_home_protects_those_elsewhere(shop):
 
 
 def test_a_deletion_straight_to_the_shard_changes_nothing(shop):
-    shop.finish(shop.kept("s2"))
+    shop.finish(shop.joined("s2"))
 
     deadline = shop.clock.seconds() + 1
     sent = shop.clients["s1"].call(
@@ -107,26 +108,39 @@ def test_a_deletion_straight_to_the_shard_changes_nothing(shop):
 
 @pytest.mark.parametrize("is_applied", [False, True])
 @pytest.mark.parametrize("failing", ["s1", "s2"])
-def test_an_interrupted_call_leaves_one_owner(shop, monkeypatch, failing, is_applied):
-    order = shop.buy_as_guest("s2")
+def test_an_interrupted_join_leaves_one_owner(shop, failing, is_applied):
+    order = shop.buy(guest := shop.new_guest("s2"))
     addition = shop.add_to(order)
-    store = shop.groups[failing].members[f"{failing}r0"]
-    propose = store.propose
+    dispatcher = shop.calls[failing]._dispatcher
+    propose = dispatcher.propose
 
-    def die(command):
-        done = propose(command) if is_applied else succeed(None)
-        return done.addCallback(lambda _: fail(ApiError("internal", "killed")))
+    async def die(command, deadline):
+        if not isinstance(command, AddOtherShard | JoinOrders):
+            return await propose(command, deadline)
+        dispatcher.propose = propose
+        if is_applied:
+            await propose(command, deadline)
+        raise ApiError("internal", "killed")
 
-    with monkeypatch.context() as patch:
-        patch.setattr(store, "propose", die)
-        assert code_of(shop.keep, order) == "internal"
+    dispatcher.propose = die
+    session = shop.log_in_after(guest)
 
     both = {order["id"], addition["id"]}
-    is_kept = (failing, is_applied) == ("s2", True)
-    assert shop.ids() == (both if is_kept else set())
+    has_joined = (failing, is_applied) == ("s2", True)
+    assert shop.ids(session) == (both if has_joined else set())
     assert reread(shop, order)["user"] == reread(shop, addition)["user"]
-    shop.keep(order)
-    assert shop.ids() == both
+    assert shop.ids(shop.log_in_after(guest)) == both
+
+
+def test_a_login_succeeds_while_the_guests_shard_is_down(shop, monkeypatch):
+    shop.buy(guest := shop.new_guest("s2"))
+    monkeypatch.setattr(shop.calls["s2"]._dispatcher.store, "read", never_respond)
+
+    assert shop.ids(shop.log_in_after(guest)) == set()
+
+
+def never_respond(*args, **options):
+    return Deferred()
 
 
 def before_command(shop, shard, kind, action):
@@ -147,37 +161,37 @@ def delete_ada(shop):
     return shop.ask("delete_account", shop.ada, **PASSWORD)
 
 
-def test_a_keep_that_a_deletion_overtakes_leaves_the_order_to_its_guest(shop):
-    shop.finish(shop.kept("s2"))
-    late = shop.buy_as_guest("s2")
-    before_command(shop, "s2", KeepOrder, lambda: delete_ada(shop))
+def test_a_join_that_a_deletion_overtakes_leaves_the_order_to_its_guest(shop):
+    shop.finish(shop.joined("s2"))
+    late = shop.buy(guest := shop.new_guest("s2"))
+    before_command(shop, "s2", JoinOrders, lambda: delete_ada(shop))
 
-    assert code_of(shop.keep, late) == "unauthenticated"
+    shop.log_in_after(guest)
 
     assert reread(shop, late)["user"] == late["user"]
 
 
-def test_a_keep_outlasts_a_deletion_that_is_refused(shop):
-    shop.kept("s2")
-    late = shop.buy_as_guest("s2")
-    before_command(shop, "s2", KeepOrder, lambda: code_of(delete_ada, shop))
+def test_a_join_outlasts_a_deletion_that_is_refused(shop):
+    shop.joined("s2")
+    late = shop.buy(guest := shop.new_guest("s2"))
+    before_command(shop, "s2", JoinOrders, lambda: code_of(delete_ada, shop))
 
-    shop.keep(late)
+    shop.log_in_after(guest)
 
     assert late["id"] in shop.ids()
 
 
 @pytest.mark.parametrize("is_open", [False, True])
-def test_a_deletion_covers_an_order_that_is_kept_before_its_last_step(shop, is_open):
-    shop.finish(shop.kept("s2"))
-    late = shop.buy_as_guest("s2")
+def test_a_deletion_covers_an_order_that_joins_before_its_last_step(shop, is_open):
+    shop.finish(shop.joined("s2"))
+    late = shop.buy(guest := shop.new_guest("s2"))
     if not is_open:
         shop.finish(late)
 
-    def keep_before_last_step():
-        before_command(shop, "s1", DeleteAccount, lambda: shop.keep(late))
+    def join_before_last_step():
+        before_command(shop, "s1", DeleteAccount, lambda: shop.log_in_after(guest))
 
-    before_command(shop, "s2", DeleteAccount, keep_before_last_step)
+    before_command(shop, "s2", DeleteAccount, join_before_last_step)
 
     if is_open:
         assert code_of(delete_ada, shop) == "conflict"
@@ -185,6 +199,20 @@ def test_a_deletion_covers_an_order_that_is_kept_before_its_last_step(shop, is_o
     else:
         delete_ada(shop)
         assert reread(shop, late)["user"] == "~"
+
+
+def test_of_two_changes_of_address_the_later_one_reaches_all_shards(shop):
+    orders = shop.joined("s1"), shop.joined("s2")
+    other = {**NEW, "email": "other@example.com"}
+
+    def change_meanwhile():
+        shop.ask("change_account", shop.ada, **other)
+
+    before_command(shop, "s1", ChangeAccount, change_meanwhile)
+    shop.ask("change_account", shop.ada, **NEW)
+
+    emails = {reread(shop, order)["contact"]["email"] for order in orders}
+    assert emails == {shop.ask("get_account", shop.ada)["email"]} == {NEW["email"]}
 
 
 def delete_while_lost(shop, monkeypatch):
@@ -200,8 +228,8 @@ def forget_shard(shop, monkeypatch):
 
 @pytest.mark.parametrize("orphan", [delete_while_lost, forget_shard])
 def test_an_order_that_no_account_knows_counts_as_a_guests(shop, monkeypatch, orphan):
-    shop.finish(first := shop.kept("s2"))
-    unpaid = shop.kept("s2")
+    shop.finish(first := shop.joined("s2"))
+    unpaid = shop.joined("s2")
     orphan(shop, monkeypatch)
 
     exported = shop.staff("export_guest", email=EMAIL)["orders"]
@@ -218,20 +246,21 @@ def test_an_order_that_no_account_knows_counts_as_a_guests(shop, monkeypatch, or
 
 def test_a_reused_username_does_not_get_an_order_that_was_left(shop, monkeypatch):
     """Ada's account is deleted while s2 is lost, so her first order remains there."""
-    shop.kept("s2")
+    shop.joined("s2")
     delete_while_lost(shop, monkeypatch)
     shop.run(1)
     shop.ada = shop.log_in("s1", "ada")
+    shop.ask("change_account", shop.ada, email=EMAIL, **PASSWORD)
 
-    other = shop.kept("s2")
+    other = shop.joined("s2")
 
     assert shop.ids() == {other["id"]}
 
 
 def test_a_guests_data_leaves_out_the_orders_of_an_account(shop):
-    shop.finish(kept := shop.kept("s2"))
+    shop.finish(kept := shop.joined("s2"))
     shop.finish(guests := shop.buy_as_guest("s2"))
-    shop.kept("s2")  # It is open, but that must not prevent the erasure.
+    shop.joined("s2")  # It is open, but that must not prevent the erasure.
 
     exported = shop.staff("export_guest", email=EMAIL)["orders"]
 
@@ -243,8 +272,8 @@ def test_a_guests_data_leaves_out_the_orders_of_an_account(shop):
 
 
 def test_an_unsettled_exchange_protects_the_orders_on_other_shards(shop, shard):
-    shop.finish(elsewhere := shop.kept("s2"))
-    shop.finish(order := shop.kept(shard))
+    shop.finish(elsewhere := shop.joined("s2"))
+    shop.finish(order := shop.joined(shard))
     units = {"order": order["id"], "returned": [MUG], "lines": [MUG]}
     free = enter(shop, shop.staff("quote_exchange", **units)["arguments"])
     shop.staff("cancel_order", order=free["id"])

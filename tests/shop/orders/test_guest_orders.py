@@ -20,7 +20,7 @@ class GuestCase(MarketCase):
 
     def register(self, username, guest, **args):
         account = {"username": username, "password": PASSWORD}
-        self.market.ask("create_account", guest, **account, **args)
+        self.market.ask("create_account", guest, **account, **CONTACT | args)
         return self.market.ask("login", **account)["session"]
 
     def order_ids(self, session):
@@ -76,6 +76,13 @@ class AdoptionTests(GuestCase):
         self.register("eve", guest, keep_orders=True)
         again = self.market.ask("checkout", guest, contact=CONTACT, key="k")
         self.assertEqual(again["id"], order["id"])
+
+    def test_an_account_with_another_address_or_none_gets_nothing(self):
+        guest, order = self.guest_order()
+        for name, email in ("eve", "eve@example.org"), ("kim", None):
+            session = self.register(name, guest, keep_orders=True, email=email)
+            self.assertEqual(self.order_ids(session), [])
+        self.assertEqual(self.order_ids(guest), [order["id"]])
 
     def test_orders_stay_unless_asked_for(self):
         guest, order = self.guest_order()

@@ -23,6 +23,9 @@ def mugs(quantity, **more):
     return {"item": "mug", "quantity": quantity, **more}
 
 
+GRACE = {"username": "grace", "password": "a ship in port is safe"}
+
+
 def draft(shop, **args):
     return shop.staff("draft_order", **args)
 
@@ -39,9 +42,8 @@ def add(shop, first):
 
 def register(shop, email):
     """Create the account ``grace``, and return its session."""
-    login = {"username": "grace", "password": "a ship in port is safe"}
-    shop.ask("create_account", **login, email=email)
-    return shop.ask("login", **login)["session"]
+    shop.ask("create_account", **GRACE, email=email)
+    return shop.ask("login", **GRACE)["session"]
 
 
 def shipping_price(shop, original, **chosen):
@@ -225,6 +227,12 @@ class Drafts:
 
         assert (arguments["address"], arguments["billing_address"]) == (ADDRESS, OFFICE)
 
+    def test_a_handover_needs_the_right_to_take_payments(self, shop):
+        clerk = token(shop, "phone", "orders")
+
+        with pytest.raises(ApiError, match="payments"):
+            shop.ask("draft_order", clerk, lines=[MUG], handed_over=True)
+
     def test_an_account_is_chosen_only_if_it_is_surely_hers(self, shop):
         def find_account():
             drafted = draft(shop, email=EMAIL.upper())
@@ -236,10 +244,12 @@ class Drafts:
         assert find_account() == ("grace", None)
         shop.staff("change_account", user="grace", email=EMAIL)
         assert find_account() == ("grace", "grace")
-        guests = [enter(shop, PHONE_ORDER, contact={"email": EMAIL}) for _ in range(4)]
+        guests = [shop.ask("create_guest")["session"] for _ in range(4)]
+        for order in map(shop.buy, guests):  # Some of them are on the other shard.
+            shop.ask("keep_order", grace, **link(shop, order))
         assert find_account() == ("grace", None)
-        for each in guests:  # Some of them are on the other shard.
-            shop.ask("keep_order", grace, **link(shop, each))
+        for guest in guests:
+            shop.ask("login", guest, **GRACE)
         assert find_account() == ("grace", "grace")
 
     def test_an_account_gets_only_its_own_details(self, shop):

@@ -11,9 +11,10 @@ def test_keeper_amid_faults(monkeypatch: pytest.MonkeyPatch) -> None:
     employ(monkeypatch, EagerKeeper)
     assert_reached(
         "a staff order went to an account",
-        "an order was kept on another shard",
+        "an order joined on another shard",
+        "an order was kept by its link",
         "a deletion erased an order on another shard",
-        "a deletion overtook keep_order",
+        "a deletion overtook a join",
         "crash leader",
         minutes=0.1,
         sizes={"lb": 1, "s1": 3, "s2": 3, "it": 1},

@@ -31,7 +31,7 @@ def test_orders_move_to_the_account(request, tmp_path, on_postgresql):
                 customer.call("cancel_order", {"order": cancelled})
 
                 account = {"username": name, "password": PASSWORD, "keep_orders": True}
-                customer.call("create_account", account)
+                customer.call("create_account", account | {"email": "a@example.org"})
                 customer.log_in()
 
                 newer, older = customer.call("list_orders")["orders"]

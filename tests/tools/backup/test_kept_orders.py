@@ -7,7 +7,7 @@ from cartnet.shop.accounts.results import AccountDeleted
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.checkout.commands import BeginCheckout
-from cartnet.shop.kept_orders.rules import AddOtherShard, KeepOrder
+from cartnet.shop.kept_orders.rules import AddOtherShard, JoinOrders
 from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing.results import Choice
 from cartnet.verification import table_checks
@@ -18,15 +18,15 @@ from tests.tools.backup.reconciliation import copied, restored
 
 
 def keep_on_s2(trade):
-    """Let Ann, whose account is on s1, keep a guest's order on s2."""
+    """Let Ann, whose account is on s1, take over a guest's order on s2."""
     shard = trade.groups["s2"]
     shard(CreateGuest("~guest", "session"))
     shard(AddToCart("session", None, "A", 1))
     buyer = {"contact": '{"email":"ann@example.org"}', "choice": Choice("DE")}
     begun = shard(BeginCheckout("session", None, None, access_key="key", **buyer))
-    order = trade.finish(begun, trade.allocate(begun))
+    trade.finish(begun, trade.allocate(begun))
     ticket = trade.groups["s1"](AddOtherShard("session-of-ann", "s2"))
-    shard(KeepOrder(order.id, "key", alias=ticket.alias, ticket=ticket.number))
+    shard(JoinOrders(ticket.alias, "ann@example.org", "session", ticket.number))
 
 
 def accounts(shop):

@@ -209,6 +209,8 @@ def buy_as_guest(call: Client, shop: Bookshop) -> None:
 
     other = shop.buy(call("create_guest")["session"])
     call("keep_order", shop.ada, id=other["id"], access_key=other["access_key"])
+    call("list_kept_orders", shop.ada)
+    call("drop_kept_order", shop.ada, id=other["id"])
     call("cancel_order", id=other["id"])
 
 

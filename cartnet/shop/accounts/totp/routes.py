@@ -6,7 +6,7 @@ import msgspec
 import segno
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.accounts.routes import args_with_address
+from cartnet.shop.accounts.client_address import args_with_address
 from cartnet.shop.accounts.totp import calls
 from cartnet.shop.accounts.totp.codes import provisioning_uri
 from cartnet.shop.api.request_context import RequestContext

@@ -11,7 +11,7 @@ from cartnet.verification.simulator.checks.order_model import (
 
 
 class OwnersModel:
-    """Predicts to whom an order passes when it is placed, kept or corrected.
+    """Predicts to whom an order passes when it is placed, joins or is corrected.
 
     :ivar emails: the email address of each account that has one.
     """
@@ -36,28 +36,25 @@ class OwnersModel:
         elif email_of(order) and email_of(order) == email_of(original):
             self._transfer(name, original.present_owner, is_assigned=True)
 
-    def keep(self, name: str, owner: str) -> None:
-        """Apply a ``keep_order`` whose session and access key were accepted."""
+    def join(self, guest: str, owner: str, email: str) -> None:
+        """Give an account a guest's orders that have its address, oldest first."""
         known = self._orders.known
-        email, taken = email_of(known[name]), [name]
-        if not _is_free_for(known[name], owner):
-            return
-        holder = known[name].present_owner
-        is_typed = any(
-            (event.order, event.what, event.by) == (name, "corrected", holder)
-            for event in self._orders.events
-        )
-        for parent in taken:  # The list grows meanwhile.
-            taken += [
-                each
-                for each, order in known.items()
-                if parent in _parents(order) and each not in taken
-                if _is_free_for(order, owner) and email and email_of(order) == email
-                if order.present_owner == holder or not is_typed
-            ]
-        for each in taken:
-            if known[each].present_owner != owner:
-                self._transfer(each, owner, is_assigned=True)
+        for name, order in known.items():
+            if (
+                order.present_owner != guest
+                or order.purchase is None
+                or order.is_erased
+            ):
+                continue
+            is_linked = order.follows or order.entry.get("ships_with")
+            if email_of(order):
+                joins = email_of(order) == email.lower()
+            else:
+                joins = bool(is_linked) and (
+                    known[order.entry["copied_from"]].present_owner == owner
+                )
+            if joins:
+                self._transfer(name, owner, is_assigned=order.is_assigned)
 
     def correct(self, name: str, old_email: str) -> None:
         """Release an assigned order that staff have addressed to somebody else."""
@@ -80,16 +77,3 @@ def email_of(order: OrderModel) -> str:
     """Return an order's email address in lower case, or an empty string."""
     contact: dict[str, Any] = json.loads(order.contact or "{}")
     return str(contact.get("email") or "").lower()
-
-
-def _is_free_for(order: OrderModel, owner: str) -> bool:
-    holder = order.present_owner
-    is_guests = holder.startswith("~") and not holder.startswith("~~")
-    is_takeable = order.purchase is not None and not order.is_erased
-    return is_takeable and (is_guests or holder == owner)
-
-
-def _parents(order: OrderModel) -> list[str]:
-    """Return the ids of the orders that take this one with them when they are kept."""
-    parents = [order.entry["copied_from"]] if order.follows or order.ships_with else []
-    return parents if order.status == "cancelled" else [*parents, order.ships_with]

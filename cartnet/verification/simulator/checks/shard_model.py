@@ -82,17 +82,18 @@ class ShardModel(LogModel):
             case "note_ahead" | "record_currency" | "revoke_resets" | "add_other_shard":
                 pass
             case "fence_alias":
-                pass  # The model follows the outcome of keep_order.
+                pass  # The model follows the outcome of join_orders.
+            case "keep_link" | "drop_link":
+                pass  # They change no order.
             case "change_account":
                 if not is_refused:
                     self._owners.emails[command["username"]] = command["email"] or ""
             case "delete_account":
                 if not is_refused:
                     self._delete_account(command["username"])
-            case "keep_order":
+            case "join_orders":
                 if not is_refused:
-                    owner = command.get("alias") or self._sessions[command["session"]]
-                    self._owners.keep(command["order"], owner)
+                    self._join(command)
             case "finish_documents" | "store_legacy_documents" | "erase_buyers":
                 pass  # Documents have checks of their own.
             case "remove_shard_notices" | "remove_login_changes":
@@ -107,9 +108,11 @@ class ShardModel(LogModel):
                 self.group_id = self.group_id or command["group_id"]
             case "create_account":
                 account_data = command["password_hash"], command["key"]
-                if command.get("epoch", 0) >= self._epoch:
-                    self.accounts.setdefault(command["username"], account_data)
-                    self._created_at.setdefault(command["username"], self.time)
+                user = command["username"]
+                if command.get("epoch", 0) >= self._epoch and user not in self.accounts:
+                    self.accounts[user] = account_data
+                    self._created_at[user] = self.time
+                    self._owners.emails[user] = command.get("email", "")
             case "open_guest":
                 self.accounts[command["username"]] = "", None
                 self._sessions[command["session"]] = command["username"]
@@ -188,6 +191,12 @@ class ShardModel(LogModel):
             return False
         self.keys[key] = call
         return True
+
+    def _join(self, command: dict[str, Any]) -> None:
+        owner, guest = command["username"], self._sessions.get(command["guest_session"])
+        exists = owner.startswith("~~") or owner in self.accounts
+        if exists and guest is not None and guest.startswith("~"):
+            self._owners.join(guest, owner, command["email"])
 
     def _erase(self, name: str) -> None:
         order = self.orders.known[name]

@@ -10,8 +10,20 @@ from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
 
 
+def email_of(user: str) -> str:
+    return f"{user}@example.org"
+
+
+def is_alias(user: str) -> bool:
+    return user.startswith("~~")
+
+
+def _credentials(user: str) -> dict[str, str]:
+    return {"username": user, "password": "a keeper's password"}
+
+
 class Keeper(Clerk):
-    """Keeps guests' orders on any shard, while staff add to them and correct them."""
+    """Adds guests' orders on any shard, while staff add to them and correct them."""
 
     role = "keeper"
 
@@ -23,7 +35,8 @@ class Keeper(Clerk):
     async def _enter_order(self) -> None:
         if not self._has_seen_settings or not await self._sign_in(self.name):
             return
-        contact = {"email": f"{self.new_key()}@example.org"}
+        is_own = self.random.random() < 0.7
+        contact = {"email": email_of(self.name if is_own else self.new_key())}
         if (order := await self._buy_as_guest(contact)) is None:
             return
         added = {"copied_from": order["id"], "ships_with": order["id"]}
@@ -34,20 +47,30 @@ class Keeper(Clerk):
         if kept is None:
             return
         await self._check_listed(kept)
-        if self.random.random() < 0.5:
+        if kept.get("by_link"):
+            await self._call_as(self.name, "drop_kept_order", {"order": order["id"]})
+        elif self.random.random() < 0.5:
             await self._enter({"contact": contact, "user": self.name})
         else:
             stranger = {"order": order["id"], "contact": {"email": "eve@example.org"}}
             await self.call(NAME, "correct_order", stranger, key=self.new_key())
 
     async def _keep(self, user: str, order: dict[str, Any]) -> Any:
+        """Log in on the guest's browser, and present the link, as the shop does."""
+        login, guest = _credentials(user), self._sessions[order["user"]]
+        done = await self.call(user, "login", login, session=guest)
+        if done.outcome == "ok":
+            self._sessions[user] = done.response["session"]
         link = {"order": order["id"], "access_key": order["access_key"]}
         return await self._call_as(user, "keep_order", link)
 
     async def _sign_in(self, user: str) -> bool:
         if user not in self._sessions:
-            args = {"username": user, "password": "a keeper's password"}
-            for call, key in ("create_account", self.new_key()), ("login", None):
+            login = _credentials(user)
+            for call, args, key in (
+                ("create_account", {**login, "email": email_of(user)}, self.new_key()),
+                ("login", login, None),
+            ):
                 done = await self.call(
                     user, call, args, key=key, anonymous=True, keep_retrying=True
                 )
@@ -83,13 +106,16 @@ class Keeper(Clerk):
         if not (page and now) or "missing_shards" in page or page["next"]:
             return
         is_listed = any(order["id"] == kept["id"] for order in page["orders"])
+        was_corrected = any(
+            each["what"] == "corrected" for each in now.get("changes") or ()
+        )
         self.tally.require(
             "O5 an account lists the orders that it has kept",
-            is_listed or now["user"] != kept["user"],
+            is_listed or now["user"] != kept["user"] or was_corrected,
             *(kept, ", but the list is ", page),
         )
-        is_elsewhere = kept["user"] != self.name
-        self.tally.reached["an order was kept on another shard"] += is_elsewhere
+        self.tally.reached["an order joined on another shard"] += is_alias(kept["user"])
+        self.tally.reached["an order was kept by its link"] += "by_link" in kept
 
     async def _call_as(
         self, user: str, call: str, args: dict[str, Any], key: str | None = None

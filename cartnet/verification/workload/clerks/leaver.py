@@ -1,16 +1,16 @@
-"""A workload client that keeps guests' orders while staff delete its account."""
+"""A workload client that adds guests' orders while staff delete its account."""
 
 from typing import Any, Final, override
 
 from cartnet.base.timeouts import gather, gather_pair
 from cartnet.verification.workload.caller import ClientContext
-from cartnet.verification.workload.clerks.keeper import Keeper
+from cartnet.verification.workload.clerks.keeper import Keeper, email_of, is_alias
 from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
 from cartnet.verification.workload.orders import ERASED_USER
 
 DELAY_SECONDS: Final = 0.03
-"""The mean time by which ``keep_order`` starts after the deletion that it races."""
+"""The mean time by which a login starts after the deletion that it races."""
 
 ORDERS_PER_ACCOUNT: Final = 3
 
@@ -31,7 +31,7 @@ class Leaver(Keeper):
         user = self.new_key()
         is_signed_in, bought = await gather_pair(
             self._sign_in(user),
-            gather(self._buy_and_cancel() for _ in range(ORDERS_PER_ACCOUNT)),
+            gather(self._buy_and_cancel(user) for _ in range(ORDERS_PER_ACCOUNT)),
         )
         orders = [order for order in bought if order is not None]
         if not (is_signed_in and orders):
@@ -48,9 +48,9 @@ class Leaver(Keeper):
             for order, response in zip(orders, [first, *kept], strict=True):
                 await self._check_not_orphaned(user, order, response)
 
-    async def _buy_and_cancel(self) -> Any:
+    async def _buy_and_cancel(self, user: str) -> Any:
         """Return a guest's order that is finished, so that it prevents no deletion."""
-        order = await self._buy_as_guest({"email": f"{self.new_key()}@example.org"})
+        order = await self._buy_as_guest({"email": email_of(user)})
         if order is not None:
             await self.call(NAME, "cancel_order", {"order": order["id"]})
         return order
@@ -65,7 +65,7 @@ class Leaver(Keeper):
     async def _check_not_orphaned(
         self, user: str, order: dict[str, Any], kept: dict[str, Any] | None
     ) -> None:
-        """Check the owner of an order that a deleted account has tried to keep.
+        """Check the owner of an order that a deleted account has tried to add.
 
         :param kept: The response of ``keep_order``, if that has succeeded.
         """
@@ -75,12 +75,12 @@ class Leaver(Keeper):
         owner, reached = read.response["user"], self.tally.reached
         self.tally.require(
             "O5 a deleted account owns no order",
-            owner != user and not owner.startswith("~~"),
+            owner != user and not is_alias(owner),
             *(read, " after the deletion of ", user),
         )
-        is_elsewhere = kept is not None and kept["user"] != user
+        is_elsewhere = kept is not None and is_alias(kept["user"])
         is_erased = owner == ERASED_USER
         reached["a deletion erased an order on another shard"] += (
             is_elsewhere and is_erased
         )
-        reached["a deletion overtook keep_order"] += owner == order["user"]
+        reached["a deletion overtook a join"] += owner == order["user"]

@@ -19,6 +19,7 @@ import { icon } from "../widgets/icons.js";
 import { MoreMenu } from "../widgets/more_menu.js";
 import { attempt, Submission } from "../widgets/requests.js";
 import { section, table } from "../widgets/sections.js";
+import { describeKeptOrders } from "./kept_orders.js";
 
 export const ORDERS_MAX = 20;
 
@@ -208,11 +209,15 @@ export class CustomerDetail {
   }
 
   async #delete() {
+    const [debts, kept] = await Promise.all([
+      this.account.hasPermission("orders")
+        ? loadDebtWarning({ user: this.user })
+        : possibleDebtWarning(),
+      describeKeptOrders(this.user),
+    ]);
     openFormDialog({
       title: `Delete the account of ${this.user}?`,
-      notice: this.account.hasPermission("orders")
-        ? await loadDebtWarning({ user: this.user })
-        : possibleDebtWarning(),
+      notice: [debts, kept && h("p", { class: "notice" }, kept)],
       description:
         "This cannot be undone. The customer will be logged out, and their login, cart and " +
         "email address deleted. Their orders stay in your records, with names and addresses " +

@@ -13,6 +13,7 @@ import { showReadErrorIn } from "../widgets/error_notice.js";
 import { CheckboxField, openFormDialog, TextField } from "../widgets/form_dialog.js";
 import { Submission } from "../widgets/requests.js";
 import { formatList } from "../widgets/words.js";
+import { describeKeptOrders } from "./kept_orders.js";
 import { findUsersOf, isSameAddress } from "./owners.js";
 
 /**
@@ -184,6 +185,8 @@ function loadDebtWarnings(/** @type {Person} */ { email, guests, accounts }) {
 class Erasure {
   /** @type {Set<string>} */
   #deleted = new Set();
+  /** @type {Map<string, string>} For each account, a sentence about the orders that it only lists. */
+  #kept = new Map();
   #hasErasedGuests = false;
   #person;
 
@@ -199,6 +202,7 @@ class Erasure {
     this.#hasErasedGuests ||= erased > 0 || this.#person.guests.length > 0;
     for (const user of tickedUsers(this.#person)) {
       if (this.#deleted.has(user)) continue;
+      if (!this.#kept.has(user)) this.#kept.set(user, await describeKeptOrders(user));
       await api("DELETE", "/account", { body: { user } }).catch((error) =>
         error.code === "not_found" ? null : nameOpenOrders(error),
       );
@@ -221,6 +225,7 @@ class Erasure {
         ? `Erased: ${formatList(this.erased)}.`
         : "No order or account was erased.",
       left.length > 0 && `Not erased: ${formatList(left)}.`,
+      ...[...this.#deleted].map((user) => this.#kept.get(user)),
       `The address is not on the list of unsubscribed addresses. ${KEPT}`,
     ];
     const paragraphs = lines.map((line) => line && h("p", {}, line));

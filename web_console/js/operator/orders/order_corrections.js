@@ -334,12 +334,8 @@ function contactFields({ contact = {}, address, marketing_consent: consent, user
 
 /** Say when a new email address takes an order out of its account, if it is in one. */
 function describeRelease(user) {
-  if (user?.startsWith(ALIAS_PREFIX)) return " The order also leaves the customer's account.";
-  if (!user || isGuest(user)) return "";
-  return (
-    " If staff or the customer added the order to the account, an address other than the " +
-    "account's takes it out again."
-  );
+  if (!user || (isGuest(user) && !user.startsWith(ALIAS_PREFIX))) return "";
+  return " If staff added the order to the customer's account, another address takes it out again.";
 }
 
 export function addressFields(argument, address, labels = ADDRESS_LABELS) {

@@ -55,6 +55,13 @@ export function usernameField(id, hint = null, label = gettext("Username")) {
   };
 }
 
+/** Create a field that takes an email address or a username. */
+export function loginNameField(id) {
+  const created = usernameField(id, null, gettext("Email address or username"));
+  created.input.maxLength = MAIL_ADDRESS_BYTES_MAX;
+  return created;
+}
+
 /** Create a password field. If `isNew` is true, it enforces the minimum length. */
 export function passwordField(id, label = gettext("Password"), isNew = false) {
   const attributes = {

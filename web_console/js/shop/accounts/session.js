@@ -8,7 +8,6 @@ import { Store, sleep } from "../../lib/store.js";
 const ATTEMPTS_MAX = 4;
 const RETRY_MS = 700;
 const FALLBACK_DELAY_MS = 1500;
-const ACCOUNT_DRAFT = /^contact\.[^~]/;
 
 /**
  * The current session.
@@ -133,13 +132,18 @@ export class Session extends Store {
   }
 
   /**
-   * Create an account and log in. The account takes over a guest's orders. Repeating the call with
-   * the same idempotency `key` creates only one account.
+   * Create an account and log in. Repeating the call with the same idempotency `key` creates only
+   * one account.
    * @throws ApiError
    */
   async register(account, key) {
-    const body = this.isGuest ? { ...account, keep_orders: true } : account;
-    await withRetry(() => api("POST", "/accounts", { body, key }));
+    const plain = this.isGuest ? { ...account, keep_orders: true } : account;
+    const create = (body) => withRetry(() => api("POST", "/accounts", { body, key }));
+    await create({ ...plain, refuse_common: true }).catch((error) => {
+      // A server without `versions.COMMON_PASSWORDS_REFUSED` does not know the argument.
+      if (!error.message.includes("refuse_common")) throw error;
+      return create(plain);
+    });
     await this.logIn(account.username, account.password);
   }
 
@@ -192,10 +196,9 @@ export class Session extends Store {
   }
 }
 
-/** Delete the checkout details of all accounts but `user`, because their sessions have ended. */
+/** Delete the checkout details of everybody but `user`, because their sessions have ended. */
 function forgetOtherDrafts(user) {
-  // A guest's details stay, since a login carries them over.
-  const drafts = storedNames().filter((name) => ACCOUNT_DRAFT.test(name));
+  const drafts = storedNames().filter((name) => name.startsWith("contact."));
   for (const name of drafts) if (name !== `contact.${user ?? ""}`) writeStored(name, undefined);
 }
 

@@ -5,12 +5,13 @@ import { ApiError, api, newIdempotencyKey } from "../../lib/api.js";
 import { openDialog } from "../../lib/dialog.js";
 import { loadDocument } from "../../lib/documents.js";
 import { h, setChildren } from "../../lib/dom.js";
-import { gettext, interpolateNodes } from "../../lib/i18n.js";
-import { readStored, writeStored } from "../../lib/storage.js";
+import { gettext, interpolate, interpolateNodes } from "../../lib/i18n.js";
+import { readStored, storedNames, writeStored } from "../../lib/storage.js";
 import { toast } from "../../lib/toast.js";
 import { emptyState, heading, linkButton, unavailableState } from "../components.js";
 import { errorText } from "../error_texts.js";
 import { createForm } from "../form.js";
+import { orderTitle } from "../orders/order_title.js";
 import { listOwnReviews } from "../own_reviews.js";
 import { listOwnWithdrawals } from "../own_withdrawals.js";
 import { navigate } from "../router.js";
@@ -259,7 +260,7 @@ function downloadSection({ user }) {
         const before = next && `&before=${encodeURIComponent(next)}`;
         const page = await api("GET", `/orders?limit=${PAGE_SIZE}${before}`);
         if (page.missing_shards) throw new ApiError("unavailable", "Some orders are missing.");
-        orders.push(...page.orders);
+        orders.push(...page.orders.filter((order) => !order.by_link));
         next = page.next;
       }
       const documents = [];
@@ -323,9 +324,11 @@ function confirmDeletion(session) {
     buttonClass: "danger block",
     failure: gettext("Your account could not be deleted"),
     submit: async (key) => {
+      const { user } = session;
       await session.endSession(() =>
         withRetry(() => api("DELETE", "/account", { body: { password: password.value }, key })),
       );
+      for (const name of storedNames()) if (name.endsWith(`.${user}`)) writeStored(name, undefined);
       dialog.close();
       toast(gettext("Your account has been deleted."));
       navigate("/");
@@ -337,16 +340,15 @@ function confirmDeletion(session) {
     gettext("You will no longer be able to view your orders."),
     gettext("This cannot be undone, and your username will become available to others."),
   ];
+  const list = h(
+    "ul",
+    { class: "consequences", "aria-live": "polite" },
+    consequences.map((text) => h("li", {}, text)),
+  );
+  describeKeptOrders().then((text) => text && list.append(h("li", {}, text)));
   const dialog = openDialog({
     title: gettext("Delete your account?"),
-    body: [
-      h(
-        "ul",
-        { class: "consequences" },
-        consequences.map((text) => h("li", {}, text)),
-      ),
-      element,
-    ],
+    body: [list, element],
     actions: [
       h(
         "button",
@@ -356,6 +358,15 @@ function confirmDeletion(session) {
     ],
   });
   password.input.focus();
+}
+
+/** Resolve to a text that names the orders which a deletion does not erase, if there are any. */
+async function describeKeptOrders() {
+  const { orders } = await api("GET", "/account/kept-orders").catch(() => ({ orders: [] }));
+  const text = gettext(
+    "Orders that you added by their private link are not erased: %(orders)s. To have yours erased, contact the shop.",
+  );
+  return orders.length > 0 && interpolate(text, { orders: orders.map(orderTitle).join(", ") });
 }
 
 function keyboardCard(shop) {

@@ -9,14 +9,22 @@ import { heading } from "../components.js";
 import { errorText } from "../error_texts.js";
 import { field } from "../field.js";
 import { createForm } from "../form.js";
-import { currentRoute, navigate } from "../router.js";
-import { emailField, passwordField, usernameErrors, usernameField } from "./credentials.js";
+import { currentRoute, navigate, urlFor } from "../router.js";
+import {
+  emailField,
+  loginNameField,
+  passwordField,
+  usernameErrors,
+  usernameField,
+} from "./credentials.js";
+import { logIn, register } from "./login.js";
 
 const WRONG_CREDENTIALS = gettext("Incorrect username or password.");
+const SEVERAL_ACCOUNTS = gettext("Several accounts have this email address. Enter your username.");
 const WRONG_CODE = gettext("This code is wrong or was already used.");
 
-function loginForm({ cartMerge, guestOrders, session }, id, label) {
-  const username = usernameField(`${id}-username`);
+function loginForm(shop, id, label) {
+  const username = loginNameField(`${id}-username`);
   const password = passwordField(`${id}-password`);
   const code = field(
     `${id}-code`,
@@ -30,8 +38,7 @@ function loginForm({ cartMerge, guestOrders, session }, id, label) {
     failure: gettext("Login failed"),
     submit: async () => {
       const typed = code.input.value.trim() || undefined;
-      await guestOrders.beforeLogin();
-      await cartMerge.aroundLogin(() => session.logIn(username.value, password.value, typed));
+      await logIn(shop, { username: username.value, password: password.value, code: typed });
       password.clear();
       code.input.value = "";
       code.element.hidden = true;
@@ -42,6 +49,7 @@ function loginForm({ cartMerge, guestOrders, session }, id, label) {
     },
     mapErrors(error) {
       if (error.code !== "unauthenticated") return usernameErrors(username, error);
+      if (error.details.reason === "several_accounts") return [[username, SEVERAL_ACCOUNTS]];
       if (!error.details.reason?.startsWith("code_")) return [[null, WRONG_CREDENTIALS]];
       if (error.details.reason !== "code_required") return [[code, WRONG_CODE]];
       code.element.hidden = false;
@@ -52,7 +60,8 @@ function loginForm({ cartMerge, guestOrders, session }, id, label) {
   return { element, username: username.input, password: password.input };
 }
 
-function registerForm({ cartMerge, guestOrders, session, settings }) {
+function registerForm(shop) {
+  const { session, settings } = shop;
   const username = usernameField("register-username", gettext("A name, or your email address"));
   const password = passwordField("register-password", gettext("Password"), true);
   const email = emailField(
@@ -74,12 +83,12 @@ function registerForm({ cartMerge, guestOrders, session, settings }) {
         password: password.value,
         ...(email.value && { email: email.value }),
       };
-      await guestOrders.beforeLogin(); // A reused username may be on another shard.
-      await cartMerge.aroundLogin(() => session.register(account, key));
+      await register(shop, account, key);
       password.clear();
     },
     mapErrors(error) {
       if (error.code === "username_taken") return [[username, errorText(error)]];
+      if (error.details?.reason === "common_password") return [[password, errorText(error)]];
       return usernameErrors(username, error);
     },
   });
@@ -156,9 +165,9 @@ function entryView(shop, isRegistration) {
     element,
     title: isRegistration ? gettext("Create an account") : gettext("Log in"),
     enter() {
-      const next = currentRoute().query.get("next");
-      const query = next ? `?next=${encodeURIComponent(next)}` : "";
-      switchLink.href = `/#/${isRegistration ? "login" : "register"}${query}`;
+      const { query } = currentRoute();
+      const carried = { next: query.get("next"), keep: query.get("keep") };
+      switchLink.href = urlFor([isRegistration ? "login" : "register"], carried);
       form.prefill?.();
       redirectIfLoggedIn();
     },

@@ -1,6 +1,5 @@
 // The pages that request a password reset link and set the new password.
 
-import { MAIL_ADDRESS_BYTES_MAX } from "../../../generated/constants.js";
 import { api } from "../../lib/api.js";
 import { h, setChildren, setText } from "../../lib/dom.js";
 import { gettext, interpolateNodes } from "../../lib/i18n.js";
@@ -9,7 +8,8 @@ import { toast } from "../../lib/toast.js";
 import { heading } from "../components.js";
 import { createForm } from "../form.js";
 import { currentRoute, navigate } from "../router.js";
-import { emailError, passwordField, usernameErrors, usernameField } from "./credentials.js";
+import { emailError, loginNameField, passwordField, usernameErrors } from "./credentials.js";
+import { logIn } from "./login.js";
 import { withRetry } from "./session.js";
 
 const NO_MAIL = gettext(
@@ -25,8 +25,7 @@ function requestLink(name, key) {
 
 /** Create the view for /#/forgot. */
 export function forgotPasswordView({ settings }) {
-  const username = usernameField("forgot-username", null, gettext("Email address or username"));
-  username.input.maxLength = MAIL_ADDRESS_BYTES_MAX;
+  const username = loginNameField("forgot-username");
   const card = h("div", { class: "card card-pad stack-l" });
   const { element: form } = createForm({
     fields: [username],
@@ -85,7 +84,7 @@ export function forgotPasswordView({ settings }) {
 }
 
 /** Create the view for /#/reset/USERNAME/TOKEN, the target of the reset link. */
-export function resetPasswordView({ session }) {
+export function resetPasswordView(shop) {
   const password = passwordField("reset-password", gettext("New password"), true);
   const name = h("strong", { class: "wrap-anywhere" });
   // This hidden field tells password managers which account the new password belongs to.
@@ -113,12 +112,12 @@ export function resetPasswordView({ session }) {
           key,
         }),
       );
-      navigate("/#/login", { replace: true });
       toast(gettext("Your password has been changed."));
       try {
-        await session.logIn(user, password.value);
-      } catch (error) {
-        if (error.details?.reason !== "code_required") throw error; // The login page asks for it.
+        await logIn(shop, { username: user, password: password.value });
+        navigate("/", { replace: true });
+      } catch {
+        navigate("/#/login", { replace: true }); // That page also asks for a second factor.
       }
       password.clear();
     },

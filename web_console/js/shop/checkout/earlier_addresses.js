@@ -56,7 +56,8 @@ export class EarlierAddresses extends Store {
     };
     sleep(WAIT_MS).then(() => request.isAwaited && stopWaiting());
     try {
-      request.orders = (await api("GET", `/orders?limit=${ORDERS_MAX}`)).orders;
+      const page = await api("GET", `/orders?limit=${ORDERS_MAX}`);
+      request.orders = page.orders.filter((order) => !order.by_link);
     } catch {
       // The customer can still type the address.
     }

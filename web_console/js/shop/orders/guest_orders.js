@@ -1,102 +1,154 @@
 // @ts-check
-// Adds a guest's orders to their account when they log in.
+// Asks a customer who has logged in about the orders of the browser's guest.
+//
+// The shop itself gives her account the orders that have its email address. Any other may be a
+// stranger's, so it is listed only if she says so, and only with the rights of its private link.
 
 import { ApiError, api } from "../../lib/api.js";
-import { gettext } from "../../lib/i18n.js";
-import { readStored, writeStored } from "../../lib/storage.js";
+import { confirmDialog } from "../../lib/dialog.js";
+import { h } from "../../lib/dom.js";
+import { gettext, interpolateNodes, ngettext } from "../../lib/i18n.js";
 import { Store } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { withRetry } from "../accounts/session.js";
 import { errorText } from "../error_texts.js";
+import { currentRoute, urlFor } from "../router.js";
+import { orderTitle } from "./order_title.js";
 
-const STORAGE_KEY = "keeping";
-const MAX_AGE_MS = 3600 * 1000;
 const LIST_TIMEOUT_MS = 3000;
 const ORDERS_MAX = 100;
 
-/** @typedef {Pick<Api.Order, "id" | "access_key">} Link */
-/** @typedef {{ keys: Record<string, string>, at: number, user?: string }} Waiting */
-
-/** Add an order to the session's account. Repeating this is safe. */
-export function keepOrder(/** @type {Link} */ { id, access_key }) {
-  const path = `/orders/${encodeURIComponent(id)}/keep`;
-  return withRetry(() => api("POST", path, { body: { access_key } }));
+function keepPath(/** @type {Api.Order} */ { id }) {
+  return `/orders/${encodeURIComponent(id)}/keep`;
 }
 
-/**
- * A login ends the guest's session, so the orders' access keys are stored in the browser first. The
- * work therefore resumes after a reload. Listeners are called when the account has gained orders.
- */
+/** List an order in the session's account. Repeating this is safe. */
+export function keepOrder(/** @type {Api.Order} */ order) {
+  return withRetry(() => api("POST", keepPath(order), { body: { access_key: order.access_key } }));
+}
+
+/** Take an order off that list again. */
+export function dropOrder(/** @type {Api.Order} */ order) {
+  return withRetry(() => api("DELETE", keepPath(order)));
+}
+
+/** Listeners are called when the account has gained orders. Nothing is stored in the browser. */
 export class GuestOrders extends Store {
-  #running = false;
+  /** @type {Api.Order | null} */
+  #wanted = null;
 
   constructor(/** @type {import("../accounts/session.js").Session} */ session) {
     super();
     this.session = session;
-    session.subscribe(() => this.#keepAll());
   }
 
-  /** Remember a guest's orders. If they cannot be read, their private links still work. */
-  async beforeLogin() {
-    if (!this.session.isGuest) return;
+  /** Resolve to the guest's orders. If they cannot be read, their private links still work. */
+  async read() {
+    return this.session.isGuest ? await listPlacedOrders() : [];
+  }
+
+  /** Return the URL of a login page after which an order is offered. No other login offers it. */
+  loginUrlFor(/** @type {Api.Order} */ order) {
+    this.#wanted = order;
+    return urlFor(["login"], { next: "orders", keep: order.id });
+  }
+
+  /** Return the order for whose sake the current login page was opened, if there is one. */
+  wantedAtThisLogin() {
+    const wanted = this.#wanted;
+    return wanted?.id === currentRoute().query.get("keep") && wanted ? [wanted] : [];
+  }
+
+  /** Ask whether a new account is to have the newest order's address. Resolve to it, if so. */
+  async offerAddress(/** @type {Api.Order[]} */ orders) {
+    const email = orders.find((order) => order.contact?.email)?.contact?.email;
+    if (!email) return undefined;
+    const own = orders.filter((each) => each.contact?.email?.toLowerCase() === email.toLowerCase());
+    const question = gettext(
+      "If %(email)s is your email address, your account can use it, and take over its orders from this browser.",
+    );
+    const agrees = await confirmDialog({
+      title: gettext("Is this your email address?"),
+      text: [
+        h("p", { class: "muted" }, interpolateNodes(question, { email: addressOf(own[0]) })),
+        listOf(own),
+      ],
+      confirmLabel: gettext("Use this address"),
+      cancelLabel: gettext("Continue without it"),
+    });
+    return agrees ? email : undefined;
+  }
+
+  /** Ask whether to list those of some orders that the account does not have. */
+  async offer(/** @type {Api.Order[]} */ orders) {
+    this.#wanted = null;
+    const { user } = this.session;
+    const unlisted = new Map(orders.map((order) => [order.id, order]));
+    if (unlisted.size > 0) for (const { id } of await listPlacedOrders()) unlisted.delete(id);
+    const left = [...unlisted.values()];
+    if (left.length === 0 || this.session.user !== user) return;
+    const agrees = await confirmDialog({
+      title: ngettext(
+        "Add this order to your account?",
+        "Add these orders to your account?",
+        left.length,
+      ),
+      text: [listOf(left), h("p", { class: "muted" }, linkRightsText())],
+      confirmLabel: gettext("Add to my account"),
+      cancelLabel: gettext("Do not add"),
+    });
+    if (agrees && this.session.user === user) await this.#keepAll(left);
+  }
+
+  async #keepAll(/** @type {Api.Order[]} */ orders) {
+    const { user } = this.session;
     try {
-      const page = await api("GET", `/orders?limit=${ORDERS_MAX}`, { timeout: LIST_TIMEOUT_MS });
-      this.keepAfterLogin(page.orders);
+      for (const order of orders) await keepOrder(order).catch(ignoreFinalRefusal);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-    }
-  }
-
-  /** Have the next account that logs in keep some orders. */
-  keepAfterLogin(/** @type {Link[]} */ orders) {
-    const earlier = readWaiting();
-    const keys = { ...(earlier?.user ? {} : earlier?.keys) };
-    for (const { id, access_key: key } of orders) if (key) keys[id] = key;
-    writeWaiting({ keys, at: Date.now() });
-  }
-
-  async #keepAll() {
-    const { user, isGuest, isOperator, unavailable } = this.session;
-    const waiting = readWaiting();
-    if (waiting === null || this.#running || !user || isGuest || unavailable) return;
-    if (isOperator || (waiting.user ?? user) !== user) return writeStored(STORAGE_KEY, undefined);
-    this.#running = true;
-    waiting.user = user;
-    writeWaiting(waiting);
-    try {
-      for (const [id, access_key] of Object.entries(waiting.keys)) {
-        if (this.session.user !== user) return;
-        await keepOrder({ id, access_key }).catch(ignoreFinalRefusal);
-        delete waiting.keys[id];
-        writeWaiting(waiting);
-      }
-    } catch (error) {
-      if (!(error instanceof ApiError)) throw error;
-      if (error.code === "unauthenticated") return; // This resumes after the next login.
       const text = gettext("Your orders as a guest could not be added to your account.");
-      toast([text, errorText(error)].join(" "), [gettext("Try again"), () => this.#keepAll()], {
+      const retry = () => this.session.user === user && this.#keepAll(orders);
+      toast([text, errorText(error)].join(" "), [gettext("Try again"), retry], {
         persistent: true,
       });
-    } finally {
-      this.#running = false;
-      this.changed();
     }
+    this.changed();
   }
 }
 
-/** Pass over an order that has been erased, or that another account has kept. */
+/** Return the text that says what an account may do with an order that it has by its link. */
+export function linkRightsText() {
+  return gettext(
+    "An order that is added by its private link is only listed in your account. You cannot cancel it there, and its emails still go to its own address.",
+  );
+}
+
+/**
+ * Resolve to the session's newest orders, or to none if they cannot be read.
+ * @returns {Promise<Api.Order[]>}
+ */
+async function listPlacedOrders() {
+  try {
+    /** @type {Api.OrdersPage} */
+    const page = await api("GET", `/orders?limit=${ORDERS_MAX}`, { timeout: LIST_TIMEOUT_MS });
+    return page.orders.filter((order) => order.placed_at !== null);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    return [];
+  }
+}
+
+function listOf(/** @type {Api.Order[]} */ orders) {
+  const item = (/** @type {Api.Order} */ order) =>
+    h("li", {}, orderTitle(order), order.contact?.email && [" · ", addressOf(order)]);
+  return h("ul", { class: "consequences" }, orders.map(item));
+}
+
+function addressOf(/** @type {Api.Order} */ order) {
+  return h("bdi", { class: "wrap-anywhere" }, order.contact?.email);
+}
+
+/** Pass over an order that has been erased, or that another account owns. */
 function ignoreFinalRefusal(/** @type {ApiError} */ error) {
   if (error.code !== "not_found" && error.code !== "conflict") throw error;
-}
-
-/** @returns {Waiting | null} the orders that wait for an account, unless they are too old */
-function readWaiting() {
-  const waiting = readStored(STORAGE_KEY);
-  if (waiting === null || Date.now() - waiting.at <= MAX_AGE_MS) return waiting;
-  writeStored(STORAGE_KEY, undefined);
-  return null;
-}
-
-function writeWaiting(/** @type {Waiting} */ waiting) {
-  writeStored(STORAGE_KEY, Object.keys(waiting.keys).length > 0 ? waiting : undefined);
 }

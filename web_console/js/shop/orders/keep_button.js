@@ -1,5 +1,5 @@
 // @ts-check
-// The button that adds a guest's order to the customer's account.
+// The button that lists a guest's order in the customer's account, or takes it off that list.
 
 import { ALIAS_PREFIX, GUEST_PREFIX } from "../../../generated/constants.js";
 import { ApiError } from "../../lib/api.js";
@@ -8,45 +8,62 @@ import { gettext } from "../../lib/i18n.js";
 import { stageOf } from "../../lib/order_state.js";
 import { toast } from "../../lib/toast.js";
 import { errorText } from "../error_texts.js";
-import { navigate } from "../router.js";
-import { keepOrder } from "./guest_orders.js";
+import { navigate, urlFor } from "../router.js";
+import { dropOrder, keepOrder } from "./guest_orders.js";
+import { forgetAccessKey } from "./order_api.js";
 
 /**
- * Create the button, unless the order has an account. Without a login, it leads to one.
+ * Create the button, unless an account owns the order. Without a login, it leads to one.
  *
  * @param {{ session: import("../accounts/session.js").Session,
  *   guestOrders: import("./guest_orders.js").GuestOrders }} shop
  * @param {Api.Order} order
- * @param {() => void} onend called once the shop has answered
  */
-export function keepButton({ session, guestOrders }, order, onend) {
+export function keepButton({ session, guestOrders }, order) {
+  if (order.by_link) {
+    const failure = gettext("The order could not be removed from your account.");
+    return button(gettext("Remove from my account"), failure, async () => {
+      await dropOrder(order);
+      toast(gettext("The order is no longer in your account."));
+      navigate(urlFor(["orders"]));
+    });
+  }
   const isFree = order.user?.startsWith(GUEST_PREFIX) && !order.user.startsWith(ALIAS_PREFIX);
   if (!isFree || stageOf(order) === "pending" || session.isOperator) return null;
-  const button = h(
+  const failure = gettext("The order could not be added to your account.");
+  return button(gettext("Add to my account"), failure, async () => {
+    if (!session.user || session.isGuest) return navigate(guestOrders.loginUrlFor(order));
+    await keepOrder(order);
+    toast(gettext("The order is now in your account."));
+    forgetAccessKey();
+    navigate(urlFor(["orders", order.id]), { replace: true });
+  });
+}
+
+/**
+ * @param {string} label
+ * @param {string} failure the start of the toast that reports an error
+ * @param {() => Promise<void>} action
+ */
+function button(label, failure, action) {
+  const element = h(
     "button",
-    { type: "button", class: "button small", "data-focus": "keep", onclick: keep },
-    gettext("Add to my account"),
+    { type: "button", class: "button small", "data-focus": "keep", onclick: run },
+    label,
   );
 
-  async function keep() {
-    if (!session.user || session.isGuest) {
-      guestOrders.keepAfterLogin([order]);
-      return navigate("/#/login?next=orders");
-    }
-    if (button.ariaBusy === "true") return;
-    button.ariaBusy = "true";
+  async function run() {
+    if (element.ariaBusy === "true") return;
+    element.ariaBusy = "true";
     try {
-      await keepOrder(order);
-      toast(gettext("The order is now in your account."));
+      await action();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const conflict = gettext("It belongs to another account.");
-      const text = gettext("The order could not be added to your account.");
-      toast([text, errorText(error, { conflict })].join(" "));
+      toast([failure, errorText(error, { conflict })].join(" "));
     }
-    button.ariaBusy = null;
-    onend();
+    element.ariaBusy = null;
   }
 
-  return button;
+  return element;
 }

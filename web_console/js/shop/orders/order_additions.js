@@ -8,7 +8,8 @@ import { gettext, interpolate } from "../../lib/i18n.js";
 import { amountToPay } from "../../lib/order_state.js";
 import { linkButton } from "../components.js";
 import { urlFor } from "../router.js";
-import { orderTitle, statusBadge } from "./order_labels.js";
+import { statusBadge } from "./order_labels.js";
+import { orderTitle } from "./order_title.js";
 
 /** @typedef {Api.ListedAddition & { order?: Api.Order }} Addition */
 

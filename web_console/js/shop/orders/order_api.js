@@ -3,7 +3,7 @@
 import { api } from "../../lib/api.js";
 import { withRetry } from "../accounts/session.js";
 import { listOwnReviews } from "../own_reviews.js";
-import { currentRoute, urlFor } from "../router.js";
+import { currentRoute, replaceUrl, urlFor } from "../router.js";
 
 const PAYMENT_TIMEOUT_MS = 30_000;
 
@@ -25,9 +25,31 @@ export function orderUrl(...below) {
   return urlFor(["orders", orderId(), ...below], { key: accessKey() });
 }
 
-export function fetchOrder(stale) {
-  if (accessKey()) return api("POST", callPath("/view"), { body: { access_key: accessKey() } });
-  return api("GET", callPath(stale ? "?stale=true" : ""));
+/** Fetch the order. If its private link is outdated, the customer's session may still open it. */
+export async function fetchOrder(session, stale) {
+  const [ownPath, id] = [callPath(stale ? "?stale=true" : ""), orderId()];
+  if (!accessKey()) return api("GET", ownPath);
+  try {
+    return await api("POST", callPath("/view"), { body: { access_key: accessKey() } });
+  } catch (error) {
+    if (error.code !== "not_found") throw error;
+    await session.ready;
+    if (!session.user || session.isOperator) throw error;
+    const order = await api("GET", ownPath);
+    if (orderId() === id) forgetAccessKey();
+    return order;
+  }
+}
+
+/** Go on with the customer's session instead of the private link. */
+export function forgetAccessKey() {
+  const { path, query } = currentRoute();
+  replaceUrl(urlFor(path, { ...Object.fromEntries(query), key: undefined }));
+  try {
+    sessionStorage.removeItem(`cartnet.order.${orderId()}`);
+  } catch {
+    // Storage is blocked, so it has no key.
+  }
 }
 
 /** Resolve to the URL of Stripe's page for paying the order. */

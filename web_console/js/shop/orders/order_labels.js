@@ -55,13 +55,6 @@ export function changeLabel(order, kind) {
   return pickupLabel(order, kind) ?? CHANGE_LABELS[kind] ?? gettext("Order updated");
 }
 
-/** Return a title such as "Order 1042", or "Order" if the order has no number. */
-export function orderTitle(order) {
-  return order?.number
-    ? interpolate(gettext("Order %(number)s"), { number: order.number })
-    : pgettext("heading", "Order");
-}
-
 /** Create the badge that shows an order's status. */
 export function statusBadge(order) {
   if (stageOf(order) === "pending")

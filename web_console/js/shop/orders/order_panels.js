@@ -1,6 +1,5 @@
 // The panels above a receipt, for an order that is new, unpaid or cancelled.
 
-import { ALIAS_PREFIX } from "../../../generated/constants.js";
 import { copyButton } from "../../lib/clipboard.js";
 import { h, icon } from "../../lib/dom.js";
 import { formatDeadline, formatMoney } from "../../lib/format.js";
@@ -101,8 +100,8 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
         h(
           "p",
           { class: "small muted" },
-          // Only staff can cancel an order that they entered, or that is kept on another shard.
-          order.staff_entry || order.user.startsWith(ALIAS_PREFIX)
+          // Only staff can cancel an order that they entered.
+          order.staff_entry
             ? gettext("To change this order, contact the shop.")
             : gettext(
                 "To change this order, use the browser or the account with which you placed it.",

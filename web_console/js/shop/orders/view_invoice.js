@@ -10,8 +10,8 @@ import { emptyState, heading, linkButton } from "../components.js";
 import { errorText } from "../error_texts.js";
 import { currentRoute } from "../router.js";
 import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
-import { orderTitle } from "./order_labels.js";
 import { orderLoader } from "./order_loader.js";
+import { orderTitle } from "./order_title.js";
 
 export function invoiceView(shop) {
   const { settings } = shop;
@@ -25,7 +25,7 @@ export function invoiceView(shop) {
     const [, , , id] = currentRoute().path;
     await settings.ready;
     try {
-      const order = await fetchOrder(stale);
+      const order = await fetchOrder(shop.session, stale);
       const summary = documentsOf(order, settings).find((each) => each.id === id);
       const doc = summary && (await loadDocument(order, summary, accessKey()));
       loaded = { order, doc, sheet: doc?.date && (await renderDocument(doc, settings)) };

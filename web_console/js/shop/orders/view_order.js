@@ -1,5 +1,6 @@
 // The page of one order: its status and actions, its receipt and its history.
 
+import { ALIAS_PREFIX } from "../../../generated/constants.js";
 import { announce } from "../../lib/announce.js";
 import { api, newIdempotencyKey } from "../../lib/api.js";
 import { copyButton } from "../../lib/clipboard.js";
@@ -29,11 +30,12 @@ import { thumbnail } from "../picture.js";
 import { currentRoute, navigate, replaceUrl, urlFor } from "../router.js";
 import { CardPayment } from "./card_payment.js";
 import { changeOrderButton } from "./change_order.js";
+import { linkRightsText } from "./guest_orders.js";
 import { keepButton } from "./keep_button.js";
 import { additionsCard, loadAdditions } from "./order_additions.js";
 import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
 import { documentsCard } from "./order_documents.js";
-import { isExpired, orderHistory, orderTitle, timeLeftText } from "./order_labels.js";
+import { isExpired, orderHistory, timeLeftText } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
 import {
   cancellationPanel,
@@ -46,6 +48,7 @@ import {
 } from "./order_panels.js";
 import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
+import { orderTitle } from "./order_title.js";
 import { asksForPayment, OrderWithdrawals } from "./order_withdrawals.js";
 import { productReviewsCard } from "./product_reviews.js";
 import { receipt } from "./receipt.js";
@@ -80,7 +83,7 @@ export function orderView(shop) {
     missing = null;
     const placed = currentRoute().query.has("placed") ? shop.checkout.takeNewOrder(id) : null;
     try {
-      order = await (placed ?? fetchOrder(stale));
+      order = await (placed ?? fetchOrder(session, stale));
     } catch (error) {
       if (error.code !== "not_found" && error.code !== "bad_request") throw error;
       missing = before === "pending" ? "refused" : "unknown";
@@ -195,12 +198,20 @@ export function orderView(shop) {
     return asksForPayment(order) && withdrawals.isOpen;
   }
 
+  /** Return whether the session's account owns the order under its alias. */
+  function isOwnOnOtherShard() {
+    // Staff can read any order, but get no key.
+    const isFromAccount = !accessKey() && order.access_key && !order.by_link;
+    return isFromAccount && order.user.startsWith(ALIAS_PREFIX);
+  }
+
   /** Create the panel above the receipt, if the order's status needs one. */
   function statusPanel() {
     if (isUnpaid(order)) {
-      const mayCancel = order.user === session.user && allows(order, "cancel");
+      const isAtHome = order.user === session.user;
+      const mayCancel = (isAtHome || isOwnOnOtherShard()) && allows(order, "cancel");
       const ownerButtons = mayCancel && [
-        !settings.closed && changeButtonFor(order),
+        isAtHome && !settings.closed && changeButtonFor(order),
         actionButton(gettext("Cancel order"), "quiet", cancelOrder),
       ];
       if (isWithdrawn()) return withdrawnPanel(ownerButtons);
@@ -253,11 +264,12 @@ export function orderView(shop) {
             "This link opens the order on any device. Anyone who has it can see the order and the shipping address.",
           ),
         ),
+        order.by_link && h("p", { class: "muted" }, linkRightsText()),
         h(
           "div",
           { class: "row" },
           copyButton(link, gettext("Copy link"), { "data-focus": "copy", "data-link": link }),
-          keepButton(shop, order, view.reload),
+          keepButton(shop, order),
         ),
       ),
     );

@@ -8,8 +8,9 @@ import { toast } from "../../lib/toast.js";
 import { emptyState, heading, linkButton } from "../components.js";
 import { errorText } from "../error_texts.js";
 import { urlFor } from "../router.js";
-import { orderTitle, statusBadge } from "./order_labels.js";
+import { statusBadge } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
+import { orderTitle } from "./order_title.js";
 import { asksForPayment, OrderWithdrawals } from "./order_withdrawals.js";
 
 const PAGE_SIZE = 20;

@@ -1,0 +1,117 @@
+"""Gives a restored shop's orders their later owners, email addresses and private links.
+
+Otherwise a restore would revive a link that was mailed to a stranger, and mail that
+stranger again.
+"""
+
+from collections.abc import Collection, Iterator
+
+from msgspec.structs import replace
+
+from cartnet.ops.backups.archive import BackupReader
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts.other_shards import alias_of
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.machines.revocations import Key, hash_subject
+from cartnet.shop.orders import contacts, owners
+from cartnet.shop.orders.kept import KeptOrderRow
+from cartnet.shop.orders.rules import by_id
+from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.sessions.users import GUEST_PREFIX
+
+
+def describe(order: OrderRow) -> str:
+    return f"order {order.number or '-'} ({order.order_id})"
+
+
+def _record_of(order: OrderRow) -> Key:
+    return hash_subject("access", order.order_id), order.placed_at or 0
+
+
+class LaterAccess:
+    """The orders of one shard in later data whose owners or links have changed.
+
+    :param records: the keys of that shard's revocations.
+    """
+
+    def __init__(
+        self, backup: BackupReader, shard: str, records: Collection[Key]
+    ) -> None:
+        orders = backup.read(OrderRow, shard) if records else ()
+        self._orders = [order for order in orders if _record_of(order) in records]
+        users = {order.username for order in self._orders}
+        # An alias tells an account from an earlier one with the same name.
+        self._aliases = {
+            account.username: alias_of(account)
+            for account in (backup.read(AccountRow, shard) if users else ())
+            if account.username in users
+        }
+        self._links = list(backup.read(KeptOrderRow, shard))
+
+    def apply(
+        self, tables: Tables, records: Collection[Key], accounts: Collection[str]
+    ) -> Iterator[str]:
+        """Change a restored shard's orders, and yield a line for each change.
+
+        :param records: the revocations that the restored shard lacks.
+        :param accounts: the aliases of the restored accounts on all shards.
+        """
+        for later in self._orders:
+            order = by_id(tables, later.order_id)
+            # A clone or a snapshot may have given this id to another order.
+            if order is None or _record_of(order) not in records:
+                continue
+            if order.username == GUEST_PREFIX:
+                continue
+            if order.access_key != later.access_key:
+                order = _copy_link(tables, order, later)
+                yield f"replaced the email address and the link of {describe(order)}"
+            if later.username not in (order.username, GUEST_PREFIX):
+                yield from self._copy_owner(tables, order, later, accounts)
+        yield from self._copy_kept_links(tables, accounts)
+
+    def _copy_owner(
+        self,
+        tables: Tables,
+        order: OrderRow,
+        later: OrderRow,
+        accounts: Collection[str],
+    ) -> Iterator[str]:
+        owner = later.username
+        if not owners.has_account(owner) or self._aliases.get(owner, owner) in accounts:
+            owners.transfer(
+                tables, replace(order, assigned_by=later.assigned_by), owner
+            )
+        elif owners.has_account(order.username):
+            owners.release(tables, order)  # Its later account is newer than the backup.
+        else:
+            return
+        yield f"changed the owner of {describe(order)}"
+
+    def _copy_kept_links(
+        self, tables: Tables, accounts: Collection[str]
+    ) -> Iterator[str]:
+        """List the orders that accounts have kept since. That gives them no right."""
+        for link in self._links:
+            order = tables.get(OrderRow, link.order_index)
+            if order is None or order.access_key != link.access_key:
+                continue
+            known = tables.get(KeptOrderRow, (link.alias, link.order_index))
+            if link.alias in accounts and known != link:
+                tables.put(link)
+                yield f"listed {describe(order)} in the account that has its link"
+
+
+def _copy_link(tables: Tables, order: OrderRow, later: OrderRow) -> OrderRow:
+    """Give an order its later address and link. A later erasure leaves it with none."""
+    old, new = map(contacts.decode_stored, (order.contact, later.contact))
+    contact = replace(old, email=new.email, marketing_consent=new.marketing_consent)
+    changed = replace(
+        order,
+        contact=contacts.encode(contact),
+        found_by=contacts.search_text(contact),
+        access_key=later.access_key,
+        lookup_revision=0,
+    )
+    tables.put(changed)
+    return changed

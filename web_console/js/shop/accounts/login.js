@@ -1,0 +1,50 @@
+// @ts-check
+// The one path that every login in the shop takes, so that a guest loses nothing by it.
+
+import { emailError } from "./credentials.js";
+
+/**
+ * @typedef {{ session: import("./session.js").Session,
+ *   cartMerge: import("../cart/cart_merge.js").CartMerge,
+ *   guestOrders: import("../orders/guest_orders.js").GuestOrders }} Shop
+ * @typedef {{ username: string, password: string, email?: string }} NewAccount
+ */
+
+/**
+ * Log in, and carry over a guest's cart and orders.
+ *
+ * @param {Shop} shop
+ * @param {{ username: string, password: string, code?: string }} login
+ * @throws ApiError
+ */
+export async function logIn(shop, { username, password, code }) {
+  const orders = await shop.guestOrders.read();
+  await carryOver(shop, orders, () => shop.session.logIn(username, password, code));
+}
+
+/**
+ * Create an account and log in. An account without an email address is offered that of the guest's
+ * orders. Repeating this with the same idempotency `key` creates only one account.
+ *
+ * @param {Shop} shop
+ * @param {NewAccount} account
+ * @param {string} key
+ * @throws ApiError
+ */
+export async function register(shop, account, key) {
+  const orders = await shop.guestOrders.read();
+  const hasAddress = account.email || emailError(account.username) === "";
+  const email = hasAddress ? account.email : await shop.guestOrders.offerAddress(orders);
+  await carryOver(shop, orders, () => shop.session.register({ ...account, email }, key));
+}
+
+/**
+ * @param {Shop} shop
+ * @param {Api.Order[]} orders the guest's orders, which cannot be read after the login
+ * @param {() => Promise<void>} startSession
+ */
+async function carryOver({ cartMerge, guestOrders, session }, orders, startSession) {
+  const wanted = guestOrders.wantedAtThisLogin();
+  await cartMerge.aroundLogin(startSession);
+  if (!session.isOperator) guestOrders.offer([...wanted, ...orders]);
+}
