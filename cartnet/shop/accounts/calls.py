@@ -155,7 +155,8 @@ class LoginArgs(CredentialsArgs, frozen=True):
     :ivar username: A username or, if no account has that name, an account's email
         address. Letter case is ignored. If the password suits several accounts with
         that address, the call fails as ``unauthenticated`` with the reason
-        ``several_accounts``.
+        ``several_accounts``. If it suits none while a shard is down, the reason is
+        ``accounts_unreachable``.
     :ivar code: Required if the account has a second factor. Without a valid code, the
         call fails as ``unauthenticated`` with the reason ``code_required``,
         ``code_wrong`` or ``code_used``. Scripts should use an API token instead of
@@ -223,12 +224,12 @@ class DeleteAccountArgs(ConfirmedAccountArgs, frozen=True):
 class ChangeAccountArgs(ConfirmedAccountArgs, frozen=True, kw_only=True):
     """Selects an account, and gives it an email address.
 
-    Only balancers may set ``corrected_email``: the account's old address, or an empty
+    Only balancers may set ``replaced_email``: the account's old address, or an empty
     string, once its other shards have given the new one to their orders.
     """
 
     email: EmailOrEmpty
-    corrected_email: Trusted[EmailOrEmpty] | None = None
+    replaced_email: Trusted[EmailOrEmpty] | None = None
 
     def __post_init__(self) -> None:
         check_email("email", self.email)

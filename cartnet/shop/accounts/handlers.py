@@ -337,7 +337,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         command = ChangeAccount(account.username, args.email)
         if args.email:
             if old_rules.PROVEN_OWNERS.is_available(dispatcher.store.version):
-                require_corrected(account, args.corrected_email, args.by)
+                require_corrected(account, args.replaced_email, args.by)
             await self._correct_orders(
                 context, account.username, account.email, args.email, args.by
             )

@@ -2,10 +2,10 @@
 
 A failed login must not reveal which addresses have accounts. So it always ends with an
 ordinary login under the typed name, whose error and limits are the ones reported, and
-it takes as long as if the address had the most accounts.
+it is delayed until three more passwords could have been checked.
 """
 
-from typing import Final
+from typing import Final, Literal
 
 from twisted.internet.interfaces import IReactorTime
 
@@ -35,6 +35,13 @@ _SEVERAL_ACCOUNTS: Final = CommandRejected(
     {"reason": "several_accounts"},
 )
 
+# This code makes the attempt count towards the client's limit on failed logins.
+_UNREACHABLE: Final = CommandRejected(
+    "unauthenticated",
+    "The password is wrong, or the account's shard is down. Try again later.",
+    {"reason": "accounts_unreachable"},
+)
+
 
 class LoginRoute:
     """Finds the account that a login is for, and sends the login to its group."""
@@ -56,33 +63,24 @@ class LoginRoute:
             return await self._log_in(context, shard, name)
         if home is not None and (await _find_logins(context, home)).is_username:
             return await self._log_in_slowly(context, home, checks_done=0)
-        accounts, is_complete = await self._find_accounts(context)
-        matches = [each for each in accounts if await _has_password(context, *each)]
-        if len(matches) > 1:
-            _SEVERAL_ACCOUNTS.raise_()
-        if matches:
-            return await self._log_in(context, *matches[0])
-        if not is_complete:
-            raise ApiError(
-                "unavailable",
-                "Some accounts cannot be reached. Try again later, or enter your"
-                " username instead of your email address.",
-            )
-        return await self._log_in_slowly(context, shard, checks_done=len(accounts))
+        return await self._log_in_by_address(context, shard)
 
-    async def _find_accounts(
-        self, context: _Login
-    ) -> tuple[list[tuple[Client, str]], bool]:
-        """Return the accounts to try, each with its shard, and whether that is all."""
+    async def _log_in_by_address(self, context: _Login, stand_in: Client) -> Session:
         shards, missing = await reach_all(self._forwarder, context.deadline)
-        lists = await gather(_find_logins(context, shard) for shard in shards)
-        homes = {
-            account: shard
-            for shard, found in zip(shards, lists, strict=True)
-            for account in found.accounts
-        }
-        likeliest = sorted(homes)[:LOGIN_ACCOUNTS_MAX]
-        return [(homes[account], account.user) for account in likeliest], not missing
+        accounts = await _find_accounts(context, shards)
+        results = [await _check_password(context, *each) for each in accounts]
+        if results.count("right") > 1:
+            _SEVERAL_ACCOUNTS.raise_()
+        if "right" in results:
+            return await self._log_in(context, *accounts[results.index("right")])
+        if shards and stand_in.group.name in missing:
+            stand_in = shards[0]
+        try:
+            return await self._log_in_slowly(context, stand_in, results.count("wrong"))
+        except ApiError as error:
+            if missing and error.code == "unauthenticated":
+                raise _UNREACHABLE.to_error() from None
+            raise
 
     async def _log_in_slowly(
         self, context: _Login, shard: Client, checks_done: int
@@ -122,8 +120,22 @@ async def _find_logins(context: _Login, shard: Client) -> FoundLogins:
         return FoundLogins((), is_username=True)
 
 
-async def _has_password(context: _Login, shard: Client, username: str) -> bool:
-    """Return whether an account has the login's password, and may try it now."""
+async def _find_accounts(
+    context: _Login, shards: list[Client]
+) -> list[tuple[Client, str]]:
+    """Return the shard and the username of each account to try."""
+    lists = await gather(_find_logins(context, shard) for shard in shards)
+    homes = {
+        account: shard
+        for shard, found in zip(shards, lists, strict=True)
+        for account in found.accounts
+    }
+    return [(homes[each], each.user) for each in sorted(homes)[:LOGIN_ACCOUNTS_MAX]]
+
+
+async def _check_password(
+    context: _Login, shard: Client, username: str
+) -> Literal["right", "wrong", "limited"]:
     call = calls.CHECK_PASSWORD(**args_with_address(context) | {"username": username})
     session, deadline = context.request.session, context.deadline
     try:
@@ -133,5 +145,5 @@ async def _has_password(context: _Login, shard: Client, username: str) -> bool:
     except ApiError as error:
         if error.code not in ("unauthenticated", "rate_limited"):
             raise
-        return False
-    return True
+        return "wrong" if error.code == "unauthenticated" else "limited"
+    return "right"

@@ -276,8 +276,8 @@ def _login_attempt(
         was_issued_for(session, password_hash or "") and password_hash is not None
     )
     device = hash_token(session) if is_known_device else None
-    is_extra = context.call is CHECK_PASSWORD
-    return LoginAttempt(args.username, args.address, device, is_extra)
+    is_one_of_several = context.call is CHECK_PASSWORD
+    return LoginAttempt(args.username, args.address, device, is_one_of_several)
 
 
 def _overloaded_error() -> ApiError:

@@ -94,14 +94,14 @@ class LoginAttempt:
     :ivar address: The client's address. It is None if the client is behind a proxy on
         the console's host.
     :ivar device: The hash of an earlier session of the account, if the client sent one.
-    :ivar is_extra: Whether it is one of several checks for one login. It then counts
+    :ivar is_one_of_several: Whether its login tries other accounts too. It then counts
         for the account, but not for the client's address.
     """
 
     username: str
     address: str | None
     device: str | None
-    is_extra: bool = False
+    is_one_of_several: bool = False
 
     @property
     def origin(self) -> tuple[str, str | None]:
@@ -219,7 +219,7 @@ def _rate_limit_keys(attempt: LoginAttempt) -> list[str]:
     """Return the per-account and per-address rate limit keys of an attempt."""
     if attempt.device is not None:
         return []
-    if attempt.address is None or attempt.is_extra:
+    if attempt.address is None or attempt.is_one_of_several:
         return [f"of {attempt.username}"]
     return [f"of {attempt.username}", f"from {attempt.address}"]
 

@@ -72,7 +72,7 @@ class OtherShardRoutes:
             old, new = account.email, args.email
             call = calls.CHANGE_ALIAS_EMAIL(account.alias, old, new, account.by)
             await _ask_all(reached.shards, call, deadline)
-            args = replace(args, corrected_email=old or "")
+            args = replace(args, replaced_email=old or "")
 
     async def _delete(self, context: RequestContext[DeleteAccountArgs]) -> object:
         fenced_ticket = 0

@@ -51,6 +51,7 @@ def _settle(tables: Tables, index: int, now: int, command: SettleOrder) -> None:
     order, user = orders.by_id(tables, command.order), command.user
     if order is None or (order.username, order.assigned_by) != (user, owners.BY_LINK):
         return
+    owners.record_new_access(tables, now, order)
     if owners.is_addressed_to(tables, order, user, command.email):
         tables.put(replace(order, assigned_by=None))
         return

@@ -38,7 +38,10 @@ def for_customer(order: Order) -> Order:
 
 def for_link_holder(order: Order) -> Order:
     """Return what an account sees of an order that it keeps by its private link."""
-    return replace(for_customer(order), by_link=True)
+    shown = for_customer(order)
+    assert shown.state is not None, "every view has a state"
+    actions = tuple([each for each in shown.state.actions if each != "cancel"])
+    return replace(shown, by_link=True, state=replace(shown.state, actions=actions))
 
 
 def for_download(order: Order) -> Order:

@@ -89,7 +89,10 @@ class Terms:
             arguments["shipping_method"] = chosen.shipping_method
         if chosen.handed_over:
             if not self.may_charge:
-                raise ApiError("forbidden", "A handover needs the right `payments`.")
+                raise ApiError(
+                    "forbidden",
+                    "A handover needs the right `payments`. Omit `handed_over`.",
+                )
             arguments["handed_over"] = True
         elif chosen.handed_over is not None:
             arguments.pop("handed_over", None)

@@ -161,8 +161,10 @@ class _CarryOver:
 
         :param accounts: the aliases of the restored accounts on all shards.
         """
-        if self._later.access is not None:
-            yield from self._later.access.apply(self._tables, self._records, accounts)
+        if (access := self._later.access) is not None:
+            yield from access.apply(
+                self._tables, self._records, accounts, self._made_at
+            )
         if self._copy is self._inventory:
             yield from self._revoke_tokens()
             yield from self._reduce_staff()

@@ -12,6 +12,7 @@ from cartnet.ops.backups.archive import BackupReader
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.other_shards import alias_of
 from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.checkout.private_links import derive_access_key
 from cartnet.shop.machines.revocations import Key, hash_subject
 from cartnet.shop.orders import contacts, owners
 from cartnet.shop.orders.kept import KeptOrderRow
@@ -46,29 +47,38 @@ class LaterAccess:
             for account in (backup.read(AccountRow, shard) if users else ())
             if account.username in users
         }
+        self._made_at = backup.contents.made_at
+        self._has_credentials = backup.contents.credentials
         self._links = list(backup.read(KeptOrderRow, shard))
 
     def apply(
-        self, tables: Tables, records: Collection[Key], accounts: Collection[str]
+        self,
+        tables: Tables,
+        records: Collection[Key],
+        accounts: Collection[str],
+        backed_up_at: int,
     ) -> Iterator[str]:
         """Change a restored shard's orders, and yield a line for each change.
 
         :param records: the revocations that the restored shard lacks.
         :param accounts: the aliases of the restored accounts on all shards.
+        :param backed_up_at: the time of the restored backup.
         """
         for later in self._orders:
             order = by_id(tables, later.order_id)
-            # A clone or a snapshot may have given this id to another order.
-            if order is None or _record_of(order) not in records:
+            if order is None or _record_of(later) not in records:
                 continue
-            if order.username == GUEST_PREFIX:
+            if order.username == GUEST_PREFIX or not _is_same(order, later):
                 continue
-            if order.access_key != later.access_key:
-                order = _copy_link(tables, order, later)
+            if _has_new_link(order, later):
+                # The keys in a backup without credentials are no secret.
+                key = later.access_key if self._has_credentials else None
+                order = _copy_address(tables, order, later, key)
                 yield f"replaced the email address and the link of {describe(order)}"
-            if later.username not in (order.username, GUEST_PREFIX):
+            if order.placed_at is not None and later.username != GUEST_PREFIX:
                 yield from self._copy_owner(tables, order, later, accounts)
-        yield from self._copy_kept_links(tables, accounts)
+        if self._made_at >= backed_up_at:
+            yield from self._copy_kept_links(tables, accounts)
 
     def _copy_owner(
         self,
@@ -78,6 +88,9 @@ class LaterAccess:
         accounts: Collection[str],
     ) -> Iterator[str]:
         owner = later.username
+        if owner == order.username:
+            tables.put(replace(order, assigned_by=later.assigned_by))
+            return
         if not owners.has_account(owner) or self._aliases.get(owner, owner) in accounts:
             owners.transfer(
                 tables, replace(order, assigned_by=later.assigned_by), owner
@@ -102,15 +115,30 @@ class LaterAccess:
                 yield f"listed {describe(order)} in the account that has its link"
 
 
-def _copy_link(tables: Tables, order: OrderRow, later: OrderRow) -> OrderRow:
-    """Give an order its later address and link. A later erasure leaves it with none."""
+def _has_new_link(order: OrderRow, later: OrderRow) -> bool:
+    """Return whether the key has changed, even in a backup without credentials."""
+    key = order.access_key
+    return later.access_key not in (key, key and derive_access_key(key))
+
+
+def _is_same(order: OrderRow, later: OrderRow) -> bool:
+    """Tell an order from the one that a clone or a snapshot has given the same id."""
+    if order.placed_at is None:
+        return order.username == later.username
+    return order.placed_at == later.placed_at
+
+
+def _copy_address(
+    tables: Tables, order: OrderRow, later: OrderRow, access_key: str | None
+) -> OrderRow:
+    """Give an order its later email address, which is none after an erasure."""
     old, new = map(contacts.decode_stored, (order.contact, later.contact))
     contact = replace(old, email=new.email, marketing_consent=new.marketing_consent)
     changed = replace(
         order,
         contact=contacts.encode(contact),
         found_by=contacts.search_text(contact),
-        access_key=later.access_key,
+        access_key=access_key,
         lookup_revision=0,
     )
     tables.put(changed)

@@ -69,11 +69,17 @@ def check(
         for each in history.operations
         if each.args.get("replace") and "batch" in each.args
     }
+    # The model of a username knows neither the operator nor deletions.
+    unmodelled = {"operator"} | {
+        each.args.get("user")
+        for each in history.operations
+        if each.call == "delete_account"
+    }
     for operation in history.operations:
         if operation.outcome == "nothing" or operation.stale:
             continue
         if operation.call in ("create_account", "login"):
-            if operation.user != "operator":
+            if operation.user not in unmodelled:
                 names[operation.user].extend(_username_steps(operation))
             continue
         if operation.user not in ("", "operator"):

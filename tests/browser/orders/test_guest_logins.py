@@ -120,6 +120,9 @@ def test_the_next_person_is_asked_and_gets_only_the_link(browsers, shop, email, 
 def test_a_new_account_is_offered_the_orders_address(browsers, shop, email, agrees):
     page = browsers.page()
     order = order_as_guest(page, email)
+    draft = [f"cartnet.contact.{order['user']}", json.dumps({"email": email})]
+    page.goto("/")
+    page.evaluate("entry => localStorage.setItem(...entry)", draft)
     page.goto("/#/register?next=orders")
 
     fill_login(page, shop.unique_name("robin"), "Create account")

@@ -33,7 +33,7 @@ def password_of(username):
 def register(shop, username, email=EMAIL, password=None):
     password = password or password_of(username)
     shop.ask("create_account", username=username, password=password, email=email)
-    shop.run(1)  # Creation times are in whole seconds.
+    shop.run(2)  # Creation times are in whole seconds.
 
 
 def log_in(shop, name, owner, **args):
@@ -124,10 +124,11 @@ def test_failures_look_alike_however_many_accounts_have_the_address(shop, monkey
         seconds = round(shop.clock.seconds() - started_at, 1)
         return caught.value.code, caught.value.message, seconds
 
-    first, *others = [
-        [guess(address) for _ in range(LOGIN_FAILURES_BEFORE_DELAY + 1)]
-        for address in (*addresses, "named@example.com")
-    ]
+    def guess_until_limited(address):
+        shop.run(60)  # The client's own limit is per minute.
+        return [guess(address) for _ in range(LOGIN_FAILURES_BEFORE_DELAY + 1)]
+
+    first, *others = map(guess_until_limited, (*addresses, "named@example.com"))
     assert (first[0][0], first[-1][0]) == ("unauthenticated", "rate_limited")
     assert others == [first] * 4
 
@@ -146,4 +147,4 @@ def test_a_shard_that_is_down_hides_only_its_own_accounts(shop, monkeypatch):
 
     assert log_in(shop, EMAIL, "kim")["user"] == "kim"
     for address in EMAIL, "nobody@example.com":
-        assert code_of(log_in, shop, address, "eve") == "unavailable"
+        assert reason_of(log_in, shop, address, "eve") == "accounts_unreachable"

@@ -56,13 +56,13 @@ def check(shop):
     assert_clean(SimpleNamespace(topology=shop.topology, groups=groups), but="S9")
 
 
-def back_up(shop, folder, name="shop", meanwhile=lambda: None):
+def back_up(shop, folder, name="shop", meanwhile=lambda: None, credentials=True):
     """Write a backup. Call ``meanwhile`` between the shards and the inventory."""
     # A Market leaves its directory uninitialised, which a restore refuses.
     shop.wait(shop.groups["lb"].members["lb0"].propose(InitGroup("directory")))
     path = folder / f"{name}.backup"
     with create_archive(path) as archive:
-        writer = BackupWriter(archive, credentials=True)
+        writer = BackupWriter(archive, credentials=credentials)
         for group in groups_in_copy_order(shop.topology):
             if group.kind == "inventory":
                 meanwhile()
@@ -71,9 +71,9 @@ def back_up(shop, folder, name="shop", meanwhile=lambda: None):
     return path
 
 
-def restore(shop, path):
+def restore(shop, path, **later_options):
     """Replace a shop with a backup, start it again, and return the restore's report."""
-    later = read_later_groups(back_up(shop, path.parent, "later"))
+    later = read_later_groups(back_up(shop, path.parent, "later", **later_options))
     shop.stop()
     target = Configuration(shop.topology, data=path.with_suffix(""))
     token_bytes = shop.environment.token_bytes

@@ -24,6 +24,7 @@ def test_the_account_lists_the_order_as_its_link_shows_it(shop, shard):
     kept = shop.keep(order)
 
     shown = shop.ask("view_order", **link(shop, order))
+    shown["state"]["actions"].remove("cancel")
     assert kept == {**shown, "by_link": True} == shop.keep(order)
     assert shop.ask("get_order", shop.ada, order=order["id"]) == kept
     assert shop.ask("list_orders", shop.ada) == {"orders": [kept], "next": None}

@@ -91,3 +91,17 @@ def test_a_link_stays_revoked_although_the_order_was_erased_later(shop, tmp_path
 
     assert code_of(shop.ask, "view_order", **old) == "not_found"
     assert reread(shop, order)["contact"].get("email") is None
+
+
+def test_no_key_comes_from_a_backup_without_credentials(shop, tmp_path):
+    joined, corrected = shop.buy(guest := shop.new_guest("s1")), shop.buy_as_guest("s1")
+    old = link(shop, joined)
+    backup = back_up(shop, tmp_path)
+    shop.log_in_after(guest)
+    shop.correct(corrected, NEW)
+
+    restore(shop, backup, credentials=False)
+
+    assert shop.ask("view_order", **old)["user"] == "ada"
+    assert link(shop, corrected)["access_key"] is None
+    assert reread(shop, corrected)["contact"]["email"] == NEW

@@ -6,6 +6,7 @@ from cartnet.shop.kept_orders.old_transfers import KeepOrder
 from cartnet.shop.kept_orders.rules import AddOtherShard
 from cartnet.shop.kept_orders.settlement_job import PAUSE_SECONDS, SettlementJob
 from cartnet.shop.sessions.tokens import hash_token
+from tests.shop.crossings.backups import back_up, restore
 from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of
 from tests.shop.staff_orders.entries import MUG, enter, link, reread
@@ -64,6 +65,20 @@ def test_any_other_order_returns_to_a_guest_and_stays_listed(shop, shard, email)
     assert code_of(shop.ask, "cancel_order", shop.ada, order=order["id"]) == "not_found"
     shop.ask("delete_account", shop.ada, **PASSWORD)
     assert shop.ask("view_order", **private)["contact"]["email"] == EMAIL
+
+
+def test_a_restore_does_not_settle_an_order_again(shop, shard, tmp_path):
+    transfer_by_link(shop, shard)
+    shop.ask("change_account", shop.ada, email="other@example.com", **PASSWORD)
+    backup = back_up(shop, tmp_path)
+    settle(shop)
+    shop.ask("change_account", shop.ada, email=EMAIL, **PASSWORD)
+
+    restore(shop, backup)
+    shop.ada = shop.log_in_after(None)
+    settle(shop)
+
+    assert by_link(shop) == [True, True]
 
 
 def test_no_deletion_erases_an_order_before_it_is_settled(shop, shard):

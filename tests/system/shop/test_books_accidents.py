@@ -227,7 +227,7 @@ def test_the_source_of_a_copy_repeats_no_number(
 ) -> None:
     """The shop is started on its former storage by mistake, after each move."""
     url, again = server.database("books_source"), server.database("books_again")
-    cluster.warnings.append(r"warning  The shop .+ a new series of invoices.+\n")
+    cluster.warnings.append(r"warning  The shop was off for over an hour .+\n")
     invoices = []
 
     def sell(engine: str | None) -> None:

@@ -152,10 +152,12 @@ def _check_list(
 ) -> None:
     for order in operation.response["orders"]:
         model = begun.get(order["id"])
+        is_kept = may_be_merged and order.get("by_link")
+        owner = order["user"] if is_kept else operation.user
         tally.require(
             "O1 O2 listed orders match the log",
             model is not None
-            and _was_owned(model, order["user"], operation.user)
+            and _was_owned(model, order["user"], owner)
             and _is_shown(model, order),
             operation,
             ", but ",

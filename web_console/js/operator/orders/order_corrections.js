@@ -335,7 +335,7 @@ function contactFields({ contact = {}, address, marketing_consent: consent, user
 /** Say when a new email address takes an order out of its account, if it is in one. */
 function describeRelease(user) {
   if (!user || (isGuest(user) && !user.startsWith(ALIAS_PREFIX))) return "";
-  return " If staff added the order to the customer's account, another address takes it out again.";
+  return " If staff added the order to an account, an address that is not the account's takes it out.";
 }
 
 export function addressFields(argument, address, labels = ADDRESS_LABELS) {

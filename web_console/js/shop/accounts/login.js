@@ -29,12 +29,14 @@ export async function logIn(shop, { username, password, code }) {
  * @param {Shop} shop
  * @param {NewAccount} account
  * @param {string} key
+ * @param {{ isEmailPrefilled: boolean }} form whether the address is from the guest's checkout. It
+ *   may then be an earlier person's, and so does not count as an answer.
  * @throws ApiError
  */
-export async function register(shop, account, key) {
+export async function register(shop, account, key, { isEmailPrefilled }) {
   const orders = await shop.guestOrders.read();
-  const hasAddress = account.email || emailError(account.username) === "";
-  const email = hasAddress ? account.email : await shop.guestOrders.offerAddress(orders);
+  let email = isEmailPrefilled && orders.length > 0 ? undefined : account.email;
+  if (emailError(account.username) !== "") email ??= await shop.guestOrders.offerAddress(orders);
   await carryOver(shop, orders, () => shop.session.register({ ...account, email }, key));
 }
 

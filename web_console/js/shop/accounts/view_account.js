@@ -328,7 +328,8 @@ function confirmDeletion(session) {
       await session.endSession(() =>
         withRetry(() => api("DELETE", "/account", { body: { password: password.value }, key })),
       );
-      for (const name of storedNames()) if (name.endsWith(`.${user}`)) writeStored(name, undefined);
+      const own = storedNames().filter((name) => name.replace(/^[^.]*[.]?/, "") === user);
+      for (const name of own) writeStored(name, undefined);
       dialog.close();
       toast(gettext("Your account has been deleted."));
       navigate("/");
@@ -362,7 +363,10 @@ function confirmDeletion(session) {
 
 /** Resolve to a text that names the orders which a deletion does not erase, if there are any. */
 async function describeKeptOrders() {
-  const { orders } = await api("GET", "/account/kept-orders").catch(() => ({ orders: [] }));
+  const kept = await api("GET", "/account/kept-orders").catch(() => null);
+  if (kept === null || kept.missing_shards)
+    return gettext("Any orders that you added by their private link are not erased.");
+  const { orders } = kept;
   const text = gettext(
     "Orders that you added by their private link are not erased: %(orders)s. To have yours erased, contact the shop.",
   );

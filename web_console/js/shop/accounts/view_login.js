@@ -21,6 +21,9 @@ import { logIn, register } from "./login.js";
 
 const WRONG_CREDENTIALS = gettext("Incorrect username or password.");
 const SEVERAL_ACCOUNTS = gettext("Several accounts have this email address. Enter your username.");
+const UNREACHABLE = gettext(
+  "The password is wrong, or your account cannot be reached at the moment. Try again later.",
+);
 const WRONG_CODE = gettext("This code is wrong or was already used.");
 
 function loginForm(shop, id, label) {
@@ -49,6 +52,7 @@ function loginForm(shop, id, label) {
     },
     mapErrors(error) {
       if (error.code !== "unauthenticated") return usernameErrors(username, error);
+      if (error.details.reason === "accounts_unreachable") return [[null, UNREACHABLE]];
       if (error.details.reason === "several_accounts") return [[username, SEVERAL_ACCOUNTS]];
       if (!error.details.reason?.startsWith("code_")) return [[null, WRONG_CREDENTIALS]];
       if (error.details.reason !== "code_required") return [[code, WRONG_CODE]];
@@ -68,6 +72,7 @@ function registerForm(shop) {
     "register-email",
     gettext("Used to reset your password if you forget it"),
   );
+  let prefilled = null;
   const showEmail = () => {
     email.element.hidden = settings.mail === false; // A shop that sends no email needs no address.
   };
@@ -83,7 +88,7 @@ function registerForm(shop) {
         password: password.value,
         ...(email.value && { email: email.value }),
       };
-      await register(shop, account, key);
+      await register(shop, account, key, { isEmailPrefilled: email.value === prefilled });
       password.clear();
     },
     mapErrors(error) {
@@ -96,6 +101,7 @@ function registerForm(shop) {
   function prefill() {
     if (!session.isGuest || email.element.hidden || email.input.value !== "") return;
     email.input.value = readStored(`contact.${session.user}`, {}).email ?? "";
+    prefilled = email.value;
   }
   return { element, username: username.input, prefill };
 }

@@ -8,6 +8,7 @@ import { ApiError, api } from "../../lib/api.js";
 import { confirmDialog } from "../../lib/dialog.js";
 import { h } from "../../lib/dom.js";
 import { gettext, interpolateNodes, ngettext } from "../../lib/i18n.js";
+import { writeStored } from "../../lib/storage.js";
 import { Store } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { withRetry } from "../accounts/session.js";
@@ -40,6 +41,7 @@ export class GuestOrders extends Store {
   constructor(/** @type {import("../accounts/session.js").Session} */ session) {
     super();
     this.session = session;
+    writeStored("keeping", undefined); // Release 0.14.0 left private links there.
   }
 
   /** Resolve to the guest's orders. If they cannot be read, their private links still work. */
