@@ -53,7 +53,7 @@ class OffsiteStatus(msgspec.Struct, frozen=True):
         the leader, in which case this status says only that a bucket is configured.
     :ivar uploaded_at: the time up to which the bucket has every acknowledged write.
         None until the process has completed a chain (a full copy of the shop, followed
-        by its changes).
+        by its changes), and has read every group.
     :ivar chain: the path in the bucket of the newest chain that it has completed.
     :ivar failure: why an upload is failing, or None.
     :ivar warnings: messages about what the backup lacks, and about other chains in the

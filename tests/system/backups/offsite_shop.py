@@ -5,7 +5,12 @@ import re
 import subprocess
 import time
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
+from cartnet.ops.backups.offsite.bucket import FolderBucket
+from cartnet.ops.backups.offsite.encryption import Cipher
+from cartnet.ops.backups.offsite.listing import BucketReader
+from cartnet.ops.backups.offsite.replay import Replay
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 from tests.system.minio import ENCRYPTION_KEY
@@ -37,6 +42,19 @@ def wait_until_uploaded(cluster):
     began = time.time()
     # The metric is rounded down, and up to a second old.
     eventually(lambda: time.time() - lag(cluster) > began + 2, "an upload", pause=0.2)
+
+
+def count_saved_orders(tmp_path):
+    """Replay the folder's newest chain. The metric stands still if a shard is down."""
+    cipher = Cipher(bytes.fromhex(ENCRYPTION_KEY))
+    reader = BucketReader(FolderBucket(tmp_path / "bucket"), cipher)
+    with (
+        TemporaryDirectory(dir=tmp_path) as folder,
+        Replay(reader, reader.choose(), Path(folder), lambda line: None) as replay,
+    ):
+        replay.load_base()
+        replay.apply_rounds()
+        return sum(each.count_orders() for each in replay.groups.values())
 
 
 def operator(cluster):

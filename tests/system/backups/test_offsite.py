@@ -20,6 +20,7 @@ from tests.system.backups.offsite_shop import (
     OPERATOR,
     PASSWORD,
     buy,
+    count_saved_orders,
     folder_settings,
     is_uploader,
     lag,
@@ -326,6 +327,27 @@ def test_a_restore_warns_of_a_shard_that_did_not_answer(tmp_path):
         assert f"The orders of shard s2 after {last} cannot be listed" in report
         with operator(new) as staff:
             assert staff.item("A")["price"] == 77
+
+
+def test_orders_are_saved_while_a_shard_is_down_after_an_election(tmp_path):
+    address, extra = folder_settings(tmp_path)
+    groups = {"lb": 1, "s1": 1, "s2": 1, "it": 3}
+    with temporary_cluster(tmp_path / "old", groups, console=True, extra=extra) as old:
+        old.start_each()
+        old.start("console", "--role", "console", "--admin", "none")
+        old.wait_until_leads("it0")
+        wait_until_uploaded(old)
+        old.kill("s2r0")
+        old.kill("it0")
+        with RetryingClient("ada", old.balancers) as ada:
+            ada.sign_up()
+            orders = {buy(ada) for _ in range(5)}
+
+        eventually(lambda: count_saved_orders(tmp_path) == 5, "an upload", pause=1)
+
+    with temporary_cluster(tmp_path / "new", groups, extra=extra) as new:
+        assert "Warning: Shard s2 did not answer after" in restore(new, address)
+        assert orders_of(new, "ada") == orders
 
 
 def test_a_chain_continues_through_an_upgrade(tmp_path):

@@ -4,8 +4,9 @@ One uploader, a child process of the inventory's leader, writes a *chain* of obj
 chain starts with a *base*, which is a full backup of all Raft groups. Every few
 seconds, the uploader adds a *round*, which holds the groups' new log entries. If a
 chain cannot be continued, for example after an election or a gap in a log, a new chain
-is started. No object is ever changed and no chain has two writers, so nothing needs a
-lock.
+is started. If a shard is down after an election, no base can be made, so the new chain
+starts as a copy of the last one. No object is ever changed and no chain has two
+writers, so nothing needs a lock.
 
 Read in this order::
 
@@ -16,6 +17,7 @@ Read in this order::
     log_reader.py  turns the groups' new log entries into rounds
     source.py      reads the shop's data for the uploader
     chain.py       writes one chain
+    last_chain.py  finds and copies the chain to continue while a shard is down
     uploader.py    starts chains, and keeps the newest one going
     pruning.py     deletes old chains
     other_shops.py warns of other shops in the bucket that may be the real one

@@ -5,7 +5,9 @@ A chain is a full backup (the base), followed by batches of log entries (the rou
 
 import math
 from collections.abc import Callable, Iterable
+from contextlib import nullcontext, suppress
 from functools import partial
+from itertools import batched
 from tempfile import SpooledTemporaryFile
 from typing import Final
 
@@ -23,8 +25,9 @@ from cartnet.ops.backups.guarded_file import GuardedFile
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import Bucket, BucketError
 from cartnet.ops.backups.offsite.encryption import SALT_BYTES, Cipher
+from cartnet.ops.backups.offsite.last_chain import LastChain, ObjectCopy
 from cartnet.ops.backups.offsite.layout import BaseContents, Origin, Round
-from cartnet.ops.backups.offsite.log_reader import ChainBroken
+from cartnet.ops.backups.offsite.log_reader import ChainBroken, ShardSilent
 from cartnet.ops.backups.offsite.source import Source
 from cartnet.ops.errors import ToolError
 
@@ -35,6 +38,14 @@ BUCKET_RETRY_SECONDS_MAX: Final = 5.0
 """The longest pause before a failed request to a bucket is repeated."""
 
 _PICTURES_AT_ONCE: Final = 4
+_COPIES_AT_ONCE: Final = 8
+
+_SHARD_CHECK_SECONDS: Final = 10.0
+"""The interval between checks that a shard is still down, while a chain is copied."""
+
+
+class CopyNotNeeded(Exception):
+    """All shards answer again, so a full backup can be made instead of a copy."""
 
 
 class RetryingBucket:
@@ -93,11 +104,12 @@ class RetryingBucket:
 class Chain:
     """A full backup in the bucket (the base), and the log entries that follow it.
 
-    The chain can be restored once :meth:`begin` and :meth:`complete` have run.
+    The chain can be restored once :meth:`begin` or :meth:`begin_as_copy` has run, and
+    then :meth:`complete`.
 
     :ivar path: the chain's folder in the bucket, in the form ``SHOP/CHAIN``.
     :ivar uploaded_at: the chain has every write that was acknowledged before this Unix
-        time.
+        time. For a copy of another chain, it is None until all groups have answered.
     :ivar rounds: the number of rounds that have been uploaded.
     :ivar warnings: messages about data that is missing from the full backup.
     """
@@ -111,7 +123,7 @@ class Chain:
         environment: Environment,
     ) -> None:
         self.path = path
-        self.uploaded_at = 0.0
+        self.uploaded_at: float | None = None
         self.warnings: list[str] = []
         self._source = source
         self._bucket = bucket
@@ -121,6 +133,7 @@ class Chain:
         self._holding: Deferred[None] | None = None
         self._parts = self.rounds = self._time = 0
         self._is_complete = False
+        self._copy_of: str | None = None
         self._group_ids: dict[str, str] = {}
         self._pictures: set[str] = set()
         self._stored_pictures: set[str] = set()
@@ -130,9 +143,7 @@ class Chain:
 
         :param is_first: whether the shop has no other chain in the bucket.
         """
-        if self._logs is not None:
-            self._holding = Deferred.fromCoroutine(self._logs.keep_holding_logs())
-            self._holding.addErrback(lambda failure: failure.trap(CancelledError))
+        self._start_holding_logs()
         try:
             # Copy into a temporary file first. A replica serves only one copy at a
             # time, so a slow bucket must not keep it busy.
@@ -156,24 +167,49 @@ class Chain:
                 "A full backup cannot be written to the temporary folder:"
                 f" {error.strerror}. Check that folder's free space and permissions."
             ) from None
-        stored = await self._bucket.request(
-            self._bucket.bucket.objects, layout.PICTURES
-        )
-        self._stored_pictures = {each.name for each in stored}
+        await self._list_stored_pictures()
         await self._add_pictures(await self._source.picture_names(self._bucket.on_step))
 
-    async def complete(self, start_ids: tuple[str, ...]) -> None:
+    async def begin_as_copy(self, last: LastChain) -> None:
+        """Copy another chain's base and rounds, and read the logs from where it ends.
+
+        :raises CopyNotNeeded: if no shard is down any longer.
+        :raises ApiError: if the inventory or the directory does not answer.
+        :raises ToolError: if that chain is damaged, or the logs do not continue it.
+        """
+        assert self._logs is not None
+        contents, clock = last.contents, self._environment.clock
+        await self._logs.resume_after(last.last_round, contents.group_ids)
+        self._start_holding_logs()
+        check_at = clock.seconds()
+        for batch in batched(
+            last.list_copies(self.path), _COPIES_AT_ONCE, strict=False
+        ):
+            if clock.seconds() >= check_at:
+                if not await self._logs.has_silent_shard():
+                    raise CopyNotNeeded
+                check_at = clock.seconds() + _SHARD_CHECK_SECONDS
+            await gather(map(self._copy_object, batch))
+        self._copy_of, self._group_ids = last.path, contents.group_ids
+        self._parts, self.rounds = contents.parts, last.rounds
+        self._pictures.update(contents.pictures)
+        await self._list_stored_pictures()
+
+    async def complete(self, start_ids: tuple[str, ...], *, is_only: bool) -> None:
         """Upload the entries since the base, and then the base's table of contents.
 
         The chain can then be restored. Nothing may be uploaded to another chain during
         this call.
 
         :param start_ids: the ids of the ``StartIndexes`` that are older than the chain.
+        :param is_only: whether the uploader has no other chain that could be further
+            ahead. Only then may this chain be completed while a shard is down.
         :raises ApiError: after a temporary failure. The call may be repeated.
         """
         # Upload no-op entries too. If the previous chain had any entry that this one
         # lacks, a restore could not tell which of the two chains is the right one.
-        await self.add_round(even_no_ops=True)
+        with suppress(ShardSilent) if is_only else nullcontext():
+            await self.add_round(even_no_ops=True)
         contents = BaseContents(
             self._configuration.topology.cluster,
             self._parts,
@@ -182,6 +218,7 @@ class Chain:
             self._time,
             self._group_ids,
             start_ids,
+            self._copy_of,
         )
         name = layout.contents_name(self.path)
         await self._bucket.put(name, msgspec.json.encode(contents))
@@ -208,6 +245,22 @@ class Chain:
         """Stop making the replicas keep log entries for this chain."""
         if self._holding is not None:
             self._holding.cancel()
+
+    def _start_holding_logs(self) -> None:
+        if self._logs is not None:
+            self._holding = Deferred.fromCoroutine(self._logs.keep_holding_logs())
+            self._holding.addErrback(lambda failure: failure.trap(CancelledError))
+
+    async def _list_stored_pictures(self) -> None:
+        stored = await self._bucket.request(
+            self._bucket.bucket.objects, layout.PICTURES
+        )
+        self._stored_pictures = {each.name for each in stored}
+
+    async def _copy_object(self, copy: ObjectCopy) -> None:
+        data, pictures = await self._bucket.request(copy.read)
+        await self._bucket.put(copy.name, data, compress=not copy.is_compressed)
+        self._pictures.update(pictures)
 
     async def _copy_into(self, file: GuardedFile) -> Origin:
         self.uploaded_at = self._environment.wall()

@@ -54,6 +54,8 @@ class BaseContents(msgspec.Struct, frozen=True):
         data gets a new id.
     :ivar start_ids: the ids of the ``StartIndexes`` that its uploader was given. This
         chain is newer than those indexes, so going past them is no loss.
+    :ivar copy_of: the path of the chain whose base and rounds this chain begins with,
+        if it was started while a shard was down. A restore does not need that chain.
     """
 
     cluster: str
@@ -63,6 +65,7 @@ class BaseContents(msgspec.Struct, frozen=True):
     time: int
     group_ids: dict[str, str] = {}
     start_ids: tuple[str, ...] = ()
+    copy_of: str | None = None
 
 
 class Segment(msgspec.Struct, frozen=True):
@@ -70,11 +73,17 @@ class Segment(msgspec.Struct, frozen=True):
 
     :ivar digests: checksums of the group's tables after some of these entries, by log
         index.
+    :ivar epoch: the group's epoch, which a recovery changes. It is null up to release
+        0.14.0.
+    :ivar term: the term of the entry at ``end``. It is null if the group has not
+        answered since the base was made, and up to release 0.14.0.
     """
 
     after: int
     commands: list[msgspec.Raw]
     digests: dict[int, str]
+    epoch: int | None = None
+    term: int | None = None
 
     @property
     def end(self) -> int:

@@ -272,10 +272,14 @@ def _is_rival(older: StoredChain, newer: StoredChain) -> bool:
     assert newer.contents is not None
     if older.contents is None or older.last_round is None or newer.last_round is None:
         return False
+    # A deposed uploader's last round may arrive after its chain was copied. The copy
+    # has all of that round's entries too, except those of a shard that is down.
+    silent = newer.last_round.silent if newer.contents.copy_of else ()
     ends = {
         name: segment.end
         for name, segment in newer.last_round.groups.items()
         if newer.contents.group_ids.get(name) == older.contents.group_ids.get(name)
+        and name not in silent
     }
     overlap = min(
         older.last_time - newer.contents.time, older.written_at - newer.completed_at

@@ -6,7 +6,7 @@ order.
 """
 
 import math
-from collections.abc import Awaitable, Callable, Collection, Iterable
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from functools import partial
 from typing import Final
@@ -16,7 +16,7 @@ from twisted.internet.interfaces import IReactorTime
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import gather, pause
-from cartnet.ops.backups.completeness import needed_shards
+from cartnet.ops.backups.completeness import needed_shards, with_shards
 from cartnet.ops.backups.format import GroupPart
 from cartnet.ops.backups.offsite.layout import Round, Segment
 from cartnet.ops.backups.running_shop import RunningShop, fetch_shard_map
@@ -46,6 +46,10 @@ class ChainBroken(ToolError):
     """No more log entries can be added to a backup, so a new full backup is needed."""
 
 
+class ShardSilent(ApiError):
+    """A shard does not answer a request for its log."""
+
+
 class LeaderChanged(Exception):
     """The inventory has had an election, so its new leader starts another uploader."""
 
@@ -57,7 +61,7 @@ async def read_log(
 
     Without ``after``, return only the position at which the log ends.
 
-    :raises ApiError: if the group does not answer.
+    :raises ApiError: if the group does not answer. For a shard, it is a ShardSilent.
     :raises ChainBroken: if the log lacks the entries.
     """
     name, deadline = client.group.name, clock.seconds() + READ_LOG_SECONDS_MAX
@@ -70,7 +74,8 @@ async def read_log(
                 f"The log of {describe_group(name)} no longer has the entries"
                 f" after {after}."
             ) from None
-        raise ApiError(
+        kind = ShardSilent if client.group.kind == "shard" else ApiError
+        raise kind(
             error.code, f"{describe_group(name)} cannot be read: {error.message}"
         ) from None
 
@@ -82,16 +87,23 @@ class _Tail:
         needed.
     :ivar after: the last log index that is already in the full backup or in a batch for
         upload.
+    :param term: the term of the entry at that index, if it is known.
     """
 
-    def __init__(self, client: GroupClient, start: LogPart) -> None:
+    def __init__(
+        self,
+        client: GroupClient,
+        origin: tuple[str | None, int | None],
+        after: int = 0,
+        term: int | None = None,
+    ) -> None:
         self.client = client
-        self.origin = start.group_id, start.epoch
-        self.after = 0
+        self.origin = origin
+        self.after = after
         self.size = 0
         self._commands: list[msgspec.Raw] = []
         self._digests: dict[int, str] = {}
-        self._last_term: int | None = None
+        self._last_term = term
 
     @property
     def end(self) -> int:
@@ -101,12 +113,16 @@ class _Tail:
     def has_writes(self) -> bool:
         return any(bytes(command) != NULL_COMMAND for command in self._commands)
 
-    def extend(self, part: LogPart) -> None:
+    def check(self, part: LogPart) -> None:
+        """Raise ChainBroken unless these entries continue the same log."""
         is_same_log = self._last_term in (None, part.previous_term)
         if (part.group_id, part.epoch) != self.origin or not is_same_log:
             raise ChainBroken(
                 f"The data of {describe_group(self.client.group.name)} was replaced."
             )
+
+    def extend(self, part: LogPart) -> None:
+        self.check(part)
         self._commands += part.commands
         self.size += sum(map(len, part.commands))
         self._last_term = part.last_term
@@ -114,7 +130,10 @@ class _Tail:
             self._digests[part.digest_index] = part.digest
 
     def take(self) -> Segment:
-        segment = Segment(self.after, self._commands, self._digests)
+        _, epoch = self.origin
+        segment = Segment(
+            self.after, self._commands, self._digests, epoch, self._last_term
+        )
         self.after, self.size, self._commands, self._digests = self.end, 0, [], {}
         return segment
 
@@ -143,7 +162,8 @@ class LogReader:
         Call this just before the group is copied.
         """
         client = self._shop.clients[name]
-        self._tails[name] = _Tail(client, await read_log(client, self._clock))
+        start = await read_log(client, self._clock)
+        self._tails[name] = _Tail(client, (start.group_id, start.epoch))
         await self._hold_logs()
 
     def start_after(
@@ -181,6 +201,48 @@ class LogReader:
             for member in topology.group(name).names
         )
 
+    # --- While another chain is copied -----------------------------------------------
+
+    async def resume_after(self, last: Round, group_ids: Mapping[str, str]) -> None:
+        """Continue each group's log from another chain's last round, and hold the logs.
+
+        :param group_ids: the id of each group in that chain, by name.
+        :raises ApiError: if the directory does not answer.
+        :raises ChainBroken: if that chain has other shards than the shop.
+        """
+        shop = self._shop
+        rows = await fetch_shard_map(shop.directory)
+        for shard in with_shards(shop.configuration, rows).topology.shards:
+            if shard.name in last.groups:
+                shop.membership.add_shard(shard)
+        self._needed_shards = needed_shards(rows)
+        lost = {row.name for row in rows if row.state == "lost"}
+        usable = {each.name for each in shop.membership.topology.groups} - lost
+        if not self._needed_shards <= last.groups.keys() <= usable:
+            raise ChainBroken("A shard has been added or lost.")
+        for name, segment in last.groups.items():
+            origin = group_ids.get(name), segment.epoch
+            self._tails[name] = _Tail(
+                shop.clients[name], origin, segment.end, segment.term
+            )
+        await self._hold_logs()
+
+    async def has_silent_shard(self) -> bool:
+        """Check that the logs continue the chain, and return whether a shard is down.
+
+        :raises ApiError: if the inventory or the directory does not answer.
+        :raises ChainBroken: if a log has a gap, or belongs to another history.
+        """
+
+        async def is_silent(tail: _Tail) -> bool:
+            try:
+                tail.check(await read_log(tail.client, self._clock, tail.end))
+            except ShardSilent:
+                return True
+            return False
+
+        return any(await gather(map(is_silent, self._tails.values())))
+
     # --- Rounds ----------------------------------------------------------------------
 
     async def read_round(
@@ -190,9 +252,10 @@ class LogReader:
 
         :param upload: stores one batch of entries (a round). If it fails, no more
             rounds may be added, and a new full backup is needed.
-        :raises ApiError: if a group does not answer. If that group is a shard, the
-            other groups' entries are still uploaded. If it is the inventory or the
-            directory, the round is not finished.
+        :raises ShardSilent: if a shard does not answer. The other groups' entries are
+            still uploaded.
+        :raises ApiError: if the inventory or the directory does not answer. The round
+            is then not finished.
         :raises ChainBroken: if a log has a gap, or a shard has been added or lost.
         """
         inventory = self._tails[self._shop.inventory.group.name]

@@ -6,10 +6,13 @@ log entries (a round) every few seconds. It starts a new chain whenever one is n
 The old chain still gets rounds while the new chain's base is uploaded. It gets none
 while the new chain catches up and is completed. The newest complete chain therefore has
 every write that the earlier ones have.
+
+If a shard is down and the uploader has no chain yet, it continues a copy of the last
+chain in the bucket until a full backup succeeds.
 """
 
 from collections.abc import Callable, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import Final
 
 from twisted.internet.defer import Deferred, DeferredLock, FirstError, gatherResults
@@ -21,10 +24,11 @@ from cartnet.base.timeouts import Backoff, pause
 from cartnet.config.configuration import Configuration
 from cartnet.ops.backups.offsite import layout
 from cartnet.ops.backups.offsite.bucket import Bucket, BucketError
-from cartnet.ops.backups.offsite.chain import Chain, RetryingBucket
+from cartnet.ops.backups.offsite.chain import Chain, CopyNotNeeded, RetryingBucket
 from cartnet.ops.backups.offsite.encryption import Cipher
+from cartnet.ops.backups.offsite.last_chain import find_last_chain
 from cartnet.ops.backups.offsite.listing import BucketReader
-from cartnet.ops.backups.offsite.log_reader import ChainBroken
+from cartnet.ops.backups.offsite.log_reader import ChainBroken, ShardSilent
 from cartnet.ops.backups.offsite.lost_chains import (
     StartIndexes,
     choose_address,
@@ -54,6 +58,8 @@ _FIRST_CHECK_SECONDS: Final = 4.0
 
 _POLL_SECONDS: Final = 1.0
 _REPORT_SECONDS: Final = 60.0
+
+_NOTHING_SAVED: Final = "Nothing is saved until that shard answers or is declared lost."
 
 
 class Uploader:
@@ -94,6 +100,7 @@ class Uploader:
         self._lost_writes: str | None = None
         self._chain: Chain | None = None
         self._is_broken = False
+        self._why_no_copy: str | None = None
         self._one_round = DeferredLock()
         self._failures: dict[str, str | None] = {}
         self._warnings: dict[str, str | None] = {}
@@ -149,6 +156,8 @@ class Uploader:
             started_at = self._environment.uptime.seconds()
             try:
                 chain = await self._add_chain()
+            except ShardSilent as error:
+                await self._continue_last_chain(_describe(error))
             except (ApiError, ToolError) as error:
                 self._set_failure("base", _describe(error))
             else:
@@ -164,7 +173,27 @@ class Uploader:
         random = self._environment.random
         return Backoff(random, seconds_min=0.5, seconds_max=CHAIN_RETRY_SECONDS_MAX)
 
-    async def _add_chain(self) -> Chain:
+    async def _continue_last_chain(self, failure: str) -> None:
+        """Keep saving the other groups while a shard prevents a full backup.
+
+        :param failure: the message about that shard.
+        """
+        if self._chain is None and self._why_no_copy is None:
+            self._set_failure("base", failure)
+            try:
+                await self._add_chain(as_copy=True)
+            except ApiError, CopyNotNeeded:
+                pass
+            except ToolError as error:
+                # Do not try again, because each attempt may copy the whole chain.
+                self._why_no_copy = _describe(error)
+        if self._chain is None and self._why_no_copy is not None:
+            failure += f" {_NOTHING_SAVED} {self._why_no_copy}"
+        elif self._is_broken:
+            failure += f" {_NOTHING_SAVED}"
+        self._set_failure("base", failure)
+
+    async def _add_chain(self, *, as_copy: bool = False) -> Chain:
         shop = await self._source.shop_id()
         previous = self._chain
         if previous is None and self._starts:
@@ -179,7 +208,12 @@ class Uploader:
             self._environment,
         )
         try:
-            await chain.begin(is_first=not any(map(layout.CHAIN.fullmatch, existing)))
+            if as_copy:
+                last = await self._bucket.request(find_last_chain, self._reader, shop)
+                await chain.begin_as_copy(last)
+            else:
+                is_first = not any(map(layout.CHAIN.fullmatch, existing))
+                await chain.begin(is_first=is_first)
             while not await self._switch_to(chain):
                 await self._pause(self._settings.seconds)
         except BaseException:
@@ -190,13 +224,18 @@ class Uploader:
         return chain
 
     async def _switch_to(self, chain: Chain) -> bool:
-        """Complete a new backup chain and end the old one, if all groups answer."""
+        """Complete a new backup chain and end the old one, if all groups answer.
+
+        Without an old chain, only the inventory and the directory have to answer.
+        """
+        start_ids = tuple(each.id for each in self._starts)
         try:
             # This first round may take long. Do it outside the lock, so that the old
             # chain keeps getting its rounds meanwhile.
-            await chain.add_round()
+            with suppress(ShardSilent) if self._chain is None else nullcontext():
+                await chain.add_round()
             async with self._one_round:
-                await chain.complete(tuple(each.id for each in self._starts))
+                await chain.complete(start_ids, is_only=self._chain is None)
                 if self._chain is not None:
                     self._chain.close()
                 self._chain, self._is_broken = chain, False

@@ -103,7 +103,12 @@ class BucketChecker:
             return "no chain is complete"
         # Look only at the chain's own groups. `check_restores` checks that the chain
         # has every shard that has not been lost.
+        contents, last = self.chosen.contents, self.chosen.last_round
+        # A copy may lack a deposed uploader's last entries of a shard that is down.
+        silent = last.silent if last and contents and contents.copy_of else ()
         for name, end in self._ends[self.chosen.path].items():
+            if name in silent:
+                continue
             committed = self._logs[name].committed
             for index in range(end + 1, indexes.get(name, 0) + 1):
                 if committed[index][1] != NULL_COMMAND:
