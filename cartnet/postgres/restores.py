@@ -16,8 +16,6 @@ from msgspec.structs import replace
 from cartnet.base.limits import (
     ENTRIES_LOST_MAX,
     ENTRIES_PER_SECOND_MAX,
-    ORDER_NUMBERS_SKIPPED_MIN,
-    ORDERS_PER_DAY_MAX,
 )
 from cartnet.postgres import sequences
 from cartnet.postgres.dialect import GroupCursor
@@ -34,6 +32,7 @@ from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.books import series
+from cartnet.shop.books.skipped_numbers import gap_after_restore
 from cartnet.shop.documents.rules import keeps_books
 from cartnet.shop.machines.restore_reviews import RestoreReviewRow
 from cartnet.shop.product_ids import machine as product_ids
@@ -121,7 +120,7 @@ def check(
     if not state.suggests_loss():
         return 0
     lost_seconds = max(0, state.idle_seconds or 0)
-    gap = ORDER_NUMBERS_SKIPPED_MIN + lost_seconds * ORDERS_PER_DAY_MAX // 86_400
+    gap = gap_after_restore(lost_seconds)
     last = _skip_order_numbers(inventory, name, gap)
     if state.suggests_loss(lossless_failover=lossless_failover):
         review = reviews.new_review(int(now), int(now) - lost_seconds)

@@ -32,6 +32,7 @@ from cartnet.shop.refunds.tables import RefundRow
 from cartnet.shop.withdrawals.tables import WithdrawalRow
 from cartnet.tools.backup.dropped_edits import find_lost_edits, has_later_catalogue
 from cartnet.tools.backup.dropped_report import STOCK_DIFFERENCE, Loss
+from cartnet.tools.backup.order_access import find_carried_corrections
 
 _KINDS: Final = {
     "paid": "payment",
@@ -148,6 +149,9 @@ class _Comparison:
         key = "number", "order_index", "at", "what"
         added = self._added(OrderEventRow, *key, group=shard)
         events = _by_order(row for row in added if row.what not in FIRST_EVENT_KINDS)
+        carried: set[int] = set()
+        if not self._is_copy:
+            carried = find_carried_corrections(self._old, self._new, shard, events)
         refunds = _by_order(self._new.read(RefundRow, shard))
         swaps = _by_order(self._new.read(OrderSwapRow, shard))
         begun = {row.swap for row in self._old.read(OrderSwapRow, shard)}
@@ -162,7 +166,8 @@ class _Comparison:
             for change, event in enumerate(dropped, order.changes - len(dropped) + 1):
                 # The shop derives its own holds again after a restore.
                 is_derived = event.what in (HELD, RELEASED) and event.by is None
-                if event.what != NOTED and not is_derived:
+                is_carried = event.what == "corrected" and index in carried
+                if event.what != NOTED and not (is_derived or is_carried):
                     kind = _KINDS.get(event.what, "other change")
                     details = [
                         f"of {self._name(order.order_id)}",

@@ -5,6 +5,7 @@ stranger again.
 """
 
 from collections.abc import Collection, Iterator
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -13,8 +14,9 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.other_shards import alias_of
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.checkout.private_links import derive_access_key
-from cartnet.shop.machines.revocations import Key, hash_subject
+from cartnet.shop.machines.revocations import Key, RevocationRow, hash_subject
 from cartnet.shop.orders import contacts, owners
+from cartnet.shop.orders.contacts import StoredContact
 from cartnet.shop.orders.kept import KeptOrderRow
 from cartnet.shop.orders.rules import by_id
 from cartnet.shop.orders.tables import OrderRow
@@ -23,6 +25,10 @@ from cartnet.shop.sessions.users import GUEST_PREFIX
 
 def describe(order: OrderRow) -> str:
     return f"order {order.number or '-'} ({order.order_id})"
+
+
+def _with_address_of(old: StoredContact, new: StoredContact) -> StoredContact:
+    return replace(old, email=new.email, marketing_consent=new.marketing_consent)
 
 
 def _record_of(order: OrderRow) -> Key:
@@ -133,7 +139,7 @@ def _copy_address(
 ) -> OrderRow:
     """Give an order its later email address, which is none after an erasure."""
     old, new = map(contacts.decode_stored, (order.contact, later.contact))
-    contact = replace(old, email=new.email, marketing_consent=new.marketing_consent)
+    contact = _with_address_of(old, new)
     changed = replace(
         order,
         contact=contacts.encode(contact),
@@ -143,3 +149,49 @@ def _copy_address(
     )
     tables.put(changed)
     return changed
+
+
+def find_carried_corrections(
+    old: BackupReader, new: BackupReader, shard: str, changed: Collection[int]
+) -> set[int]:
+    """Return the orders whose later corrections a restore repeats in full.
+
+    :param changed: the log indexes of the orders to consider.
+    """
+    records = {(row.subject, row.created_at) for row in new.read(RevocationRow, shard)}
+    later = {
+        row.log_index: row
+        for row in new.read(OrderRow, shard)
+        if row.log_index in changed and _record_of(row) in records
+    }
+    if not later:
+        return set()
+    found = set()
+    for order in old.read(OrderRow, shard):
+        if (
+            corrected := later.get(order.log_index)
+        ) and order.source == corrected.source:
+            before, after = map(
+                contacts.decode_stored, (order.contact, corrected.contact)
+            )
+            if (
+                _has_new_link(order, corrected)
+                and _with_address_of(before, after) == after
+            ):
+                found.add(order.log_index)
+    # The same correction may have changed a personal text.
+    lines = [_read_lines(backup, shard, found) for backup in (old, new)]
+    return found - {line[0] for line in lines[0] ^ lines[1]}
+
+
+def _read_lines(
+    backup: BackupReader, shard: str, orders: Collection[int]
+) -> set[tuple[Any, ...]]:
+    """Return the lines of some orders. Each begins with its order's log index."""
+    return {
+        tuple(row)
+        for part in backup.contents.groups
+        if part.name == shard
+        for row in backup.table_rows(part, "order_lines")
+        if row[0] in orders
+    }

@@ -18,7 +18,6 @@ from cartnet.base.limits import (
     ENTRIES_LOST_MAX,
     ENTRIES_PER_SECOND_MAX,
     ORDER_NUMBERS_SKIPPED_MIN,
-    ORDERS_PER_DAY_MAX,
 )
 from cartnet.base.manual import cite_manual
 from cartnet.config.shop import Terms
@@ -30,6 +29,7 @@ from cartnet.shop.accounts.erasure import on_session_ended
 from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.books import series
+from cartnet.shop.books.skipped_numbers import gap_after_restore
 from cartnet.shop.catalogue.tables import ReloadRow
 from cartnet.shop.checkout import reconciliation as checkouts
 from cartnet.shop.checkout.stock_corrections import Deduction, shard_id_of
@@ -49,8 +49,6 @@ from cartnet.shop.staff_orders.machine import BeginStaffOrder
 from cartnet.shop.unsubscribes.tables import UnsubscribeRow
 from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
 from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
-
-DAY_SECONDS: Final = 24 * 3600
 
 INVOICED_TWICE: Final = (
     "Recent sales may be invoiced twice: see"
@@ -232,8 +230,8 @@ def _skip_order_numbers(
     seconds = review.began_at - review.lost_since
     counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     known_gap = max(0, highest_known - counts.numbers)
-    gap = max(known_gap + ORDER_NUMBERS_SKIPPED_MIN, counts.numbers)
-    gap += seconds * ORDERS_PER_DAY_MAX // DAY_SECONDS
+    gap = max(known_gap, counts.numbers - ORDER_NUMBERS_SKIPPED_MIN)
+    gap += gap_after_restore(seconds)
     objects.put(replace(counts, numbers=counts.numbers + gap))
     last = counts.numbers
     return replace(review, last_number=last, next_number=last + gap + 1)

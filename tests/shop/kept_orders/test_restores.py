@@ -2,6 +2,7 @@
 
 import pytest
 
+from cartnet.tools.backup.dropped import find_losses
 from tests.shop.crossings.backups import back_up, restore
 from tests.shop.kept_orders.shop import EMAIL, PASSWORD
 from tests.shop.refusals import code_of
@@ -43,6 +44,18 @@ def test_the_old_link_and_address_stay_revoked(shop, shard, change, tmp_path):
         assert shop.ask("view_order", **current)["contact"]["email"] == NEW
     assert shop.staff("export_guest", email=EMAIL)["orders"] == []
     assert len(shop.staff("find_orders", text=NEW)["orders"]) == 2
+
+
+def test_only_a_correction_that_is_carried_over_whole_is_no_loss(shop, tmp_path):
+    carried, lost = shop.joined("s1"), shop.joined("s2")
+    backup = back_up(shop, tmp_path)
+    shop.ask("change_account", shop.ada, email=NEW, **PASSWORD)
+    shop.staff("correct_order", order=lost["id"], contact={"phone": "030 1234567"})
+
+    losses = find_losses(backup, back_up(shop, tmp_path, "later"))
+
+    assert reread(shop, carried)["contact"]["email"] == NEW
+    assert {loss.number for loss in losses} == {lost["number"]}
 
 
 def test_orders_stay_in_the_account_with_the_same_rights(shop, shard, tmp_path):
