@@ -91,6 +91,7 @@ PATTERNS: Final = {
     r"\b(s\d|it)\.[\w-]{43}(?![\w-])": r"\1.TOKEN",
     r"\bcs_test_\w+": "STRIPE_SESSION",
     r"\bdu_\w+": "STRIPE_DISPUTE",
+    r"\berased-[0-9a-f]{6}\b": "FINGERPRINT",  # It depends on the order's id.
     r"\brename-[0-9a-f]{32}\b": "RENAME_JOB",
     r"(?:\b|(?<=wc_order_))[0-9a-f]{16}-\d+\b": "ORDER",
     r"\b[a-z2-7]{4}(-[a-z2-7]{4}){3,5}$": "ONE_TIME_CODE",
