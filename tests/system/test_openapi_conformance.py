@@ -41,8 +41,8 @@ RUN_TIMEOUT_SECONDS = 1800
 CONFIGURATION = """
 # These calls have rules that their schemas do not express: they encode an e-mail
 # address, look up a country, decode a cursor or a name, compare one argument with
-# another or with the caller, refuse a common password, need an idempotency key, or
-# parse JSON text or a file.
+# another or with the caller, refuse a common password, need an idempotency key, limit
+# the integers in any value, or parse JSON text or a file.
 [[operations]]
 include-operation-id = [
     "create_account", "change_account", "checkout", "quote", "put_sale",
@@ -53,7 +53,7 @@ include-operation-id = [
     "import_discounts", "change_password", "delete_account", "control_shard",
     "correct_order", "propose_settings", "upload_picture", "change_product_review",
     "import_product_reviews", "swap_items", "resend_confirmation", "get_overview",
-    "request_reset",
+    "request_reset", "draft_order", "change_items",
 ]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 
