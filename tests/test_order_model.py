@@ -41,6 +41,7 @@ EXCEPTIONS = {
         "shop/swaps/machine.py",
         # These must check something before the order, or read it without a change.
         "shop/customers/email_rules.py",
+        "shop/kept_orders/old_transfers.py",
         "shop/kept_orders/rules.py",
         "shop/orders/holds/sync.py",
         "shop/orders/machine.py",

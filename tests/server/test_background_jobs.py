@@ -27,6 +27,7 @@ INSIDE = {
     "PaymentMoveJob",
     "ProductIndexJob",
     "SalesJob",
+    "SettlementJob",
     "DocumentMailJob",
     "RestoreReviewJob",
     "ReviewErasureJob",

@@ -165,7 +165,7 @@ LIST_KEPT_ORDERS: Final = Call(
     errors=("not_found",),
     right="customers",
     is_read=True,
-    group="account",
+    group="router",
     since=versions.V16,
 )
 

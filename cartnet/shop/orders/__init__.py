@@ -13,6 +13,7 @@ Read in this order::
     responses.py          builds the API's view of an order from its rows
     copies.py             finds the orders that staff have copied from an order
     owners.py             decides who owns an order, and transfers it
+    kept.py               the orders that accounts list by their private links
     unit_counts.py        counts an order's units as sold, exchanged or owed
     return_plans.py       decides which units a refund or a cancellation restocks
     exchange_refunds.py   refunds an order, and ends the exchange that it names

@@ -14,7 +14,7 @@ from cartnet.shop.accounts.other_shards import ALIAS_PREFIX
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.machines import old_rules, revocations
 from cartnet.shop.orders import contacts, events
-from cartnet.shop.orders.links import is_dependent, link_of
+from cartnet.shop.orders.links import link_of
 from cartnet.shop.orders.results import StaffEntry
 from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
@@ -106,7 +106,9 @@ def is_addressed_to(
     """
     if (own := _email_of(order)) is not None:
         return own == contacts.fold_term(email or "")
-    original = tables.get(OrderRow, order.copied_from) if is_dependent(order) else None
+    if (link := link_of(order)) is None or not link.is_dependent:
+        return False
+    original = tables.get(OrderRow, link.original)
     return original is not None and original.username == username
 
 

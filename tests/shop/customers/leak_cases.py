@@ -25,6 +25,8 @@ GENERATED = {
     "accounts.alias",
     "accounts.password_hash",
     "code_uses.digest",
+    "kept_orders.access_key",
+    "kept_orders.alias",
     "one_time_codes.code_hash",
     "orders.access_key",
     "payment_sessions.action",

@@ -3,6 +3,7 @@
 from cartnet.base.timeouts import pause
 from cartnet.ops.backups.offsite import chain, layout, log_reader
 from cartnet.verification.simulator.offsite.options import OffsiteOptions
+from tests.simulator.backups.chains import wait_for_new_chain
 from tests.simulator.mutants.shard_scripts import Visitor
 from tests.simulator.profiles import ScriptedRun, scripted
 
@@ -12,12 +13,6 @@ SIZES = {"lb": 1, "s1": 1, "it": 3}
 def run_script(script, sizes=SIZES, **offsite) -> None:
     options = OffsiteOptions(**offsite)
     assert scripted(script, sizes=sizes, users=1, offsite=options).run(1).error == ""
-
-
-def wait_for_new_chain(run: ScriptedRun) -> None:
-    checker = run.backup.checker
-    old = checker.chosen and checker.chosen.path
-    run.wait("a new chain", lambda: checker.chosen and checker.chosen.path != old)
 
 
 def test_old_uploader_reads_the_directory_after_the_election(monkeypatch) -> None:

@@ -8,7 +8,7 @@ import pytest
 from cartnet.base.timeouts import pause
 from cartnet.ops.backups.offsite import chain, layout, log_reader
 from cartnet.verification.simulator.offsite.options import OffsiteOptions
-from tests.simulator.backups.test_offsite_races import wait_for_new_chain
+from tests.simulator.backups.chains import wait_for_new_chain
 from tests.simulator.mutants.shard_scripts import NEW_PASSWORD, Visitor
 from tests.simulator.profiles import ScriptedRun, scripted
 

@@ -5,8 +5,11 @@ import { emailError } from "./credentials.js";
 
 /**
  * @typedef {{ session: import("./session.js").Session,
- *   cartMerge: import("../cart/cart_merge.js").CartMerge,
- *   guestOrders: import("../orders/guest_orders.js").GuestOrders }} Shop
+ *   cartMerge: { aroundLogin(logIn: () => Promise<void>): Promise<void> },
+ *   guestOrders: GuestOrders }} Shop
+ * @typedef {{ read(): Promise<Api.Order[]>, wantedAtThisLogin(): Api.Order[],
+ *   offerAddress(orders: Api.Order[]): Promise<string | undefined>,
+ *   offer(orders: Api.Order[]): Promise<void> }} GuestOrders
  * @typedef {{ username: string, password: string, email?: string }} NewAccount
  */
 

@@ -11,7 +11,7 @@ import { toast } from "../../lib/toast.js";
 import { emptyState, heading, linkButton, unavailableState } from "../components.js";
 import { errorText } from "../error_texts.js";
 import { createForm } from "../form.js";
-import { orderTitle } from "../orders/order_title.js";
+import { orderTitle } from "../order_title.js";
 import { listOwnReviews } from "../own_reviews.js";
 import { listOwnWithdrawals } from "../own_withdrawals.js";
 import { navigate } from "../router.js";

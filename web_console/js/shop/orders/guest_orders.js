@@ -13,8 +13,8 @@ import { Store } from "../../lib/store.js";
 import { toast } from "../../lib/toast.js";
 import { withRetry } from "../accounts/session.js";
 import { errorText } from "../error_texts.js";
+import { orderTitle } from "../order_title.js";
 import { currentRoute, urlFor } from "../router.js";
-import { orderTitle } from "./order_title.js";
 
 const LIST_TIMEOUT_MS = 3000;
 const ORDERS_MAX = 100;

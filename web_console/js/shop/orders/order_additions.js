@@ -7,9 +7,9 @@ import { formatInteger, formatMoney, isolateText } from "../../lib/format.js";
 import { gettext, interpolate } from "../../lib/i18n.js";
 import { amountToPay } from "../../lib/order_state.js";
 import { linkButton } from "../components.js";
+import { orderTitle } from "../order_title.js";
 import { urlFor } from "../router.js";
 import { statusBadge } from "./order_labels.js";
-import { orderTitle } from "./order_title.js";
 
 /** @typedef {Api.ListedAddition & { order?: Api.Order }} Addition */
 

@@ -8,10 +8,10 @@ import { renderDocument } from "../../lib/invoice.js";
 import { toast } from "../../lib/toast.js";
 import { emptyState, heading, linkButton } from "../components.js";
 import { errorText } from "../error_texts.js";
+import { orderTitle } from "../order_title.js";
 import { currentRoute } from "../router.js";
 import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
 import { orderLoader } from "./order_loader.js";
-import { orderTitle } from "./order_title.js";
 
 export function invoiceView(shop) {
   const { settings } = shop;

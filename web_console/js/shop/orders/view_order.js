@@ -26,6 +26,7 @@ import { lineName } from "../cart/line_name.js";
 import { emptyState, heading, linkButton, sellerAddress } from "../components.js";
 import { errorText } from "../error_texts.js";
 import { shipsTogetherNotice } from "../items/preorders.js";
+import { orderTitle } from "../order_title.js";
 import { thumbnail } from "../picture.js";
 import { currentRoute, navigate, replaceUrl, urlFor } from "../router.js";
 import { CardPayment } from "./card_payment.js";
@@ -48,7 +49,6 @@ import {
 } from "./order_panels.js";
 import { orderProgress } from "./order_progress.js";
 import { refundsCard } from "./order_refunds.js";
-import { orderTitle } from "./order_title.js";
 import { asksForPayment, OrderWithdrawals } from "./order_withdrawals.js";
 import { productReviewsCard } from "./product_reviews.js";
 import { receipt } from "./receipt.js";

@@ -7,10 +7,10 @@ import { gettext, pgettext } from "../../lib/i18n.js";
 import { toast } from "../../lib/toast.js";
 import { emptyState, heading, linkButton } from "../components.js";
 import { errorText } from "../error_texts.js";
+import { orderTitle } from "../order_title.js";
 import { urlFor } from "../router.js";
 import { statusBadge } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
-import { orderTitle } from "./order_title.js";
 import { asksForPayment, OrderWithdrawals } from "./order_withdrawals.js";
 
 const PAGE_SIZE = 20;
