@@ -38,6 +38,7 @@ from cartnet.importer.plan.report import (
     format_remark,
     format_report,
 )
+from cartnet.importer.rows.code_pages import code_page_of
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.writer import CsvExport
 from cartnet.ops.errors import ToolError
@@ -64,6 +65,8 @@ class _Locale(msgspec.Struct, frozen=True):
     currency: str | None = None
     decimals: int = 2
     timezone: str = "UTC"
+    country: str | None = None
+    language: str | None = None
 
 
 class _ItemResponse(msgspec.Struct):
@@ -97,7 +100,7 @@ class CatalogueFile:
     async def read(
         self, locale: _Locale, progress: Callable[[Progress], object]
     ) -> PlanHost:
-        """Read the file for a shop's currency and time zone, and cache the result.
+        """Read the file for a shop's currency and region, and cache the result.
 
         :raises ToolError: if the file has errors.
         """
@@ -106,7 +109,8 @@ class CatalogueFile:
                 return self._plan
             self._plan.close()
         self._locale = None
-        options = replace(self._options, timezone=locale.timezone)
+        code_page = code_page_of(locale.country, locale.language)
+        options = replace(self._options, timezone=locale.timezone, code_page=code_page)
         currency = Currency(locale.currency, locale.decimals)
         today = datetime.now(ZoneInfo(locale.timezone)).date()
         plan = PlanHost(self._file, options, currency, today, self._in_thread)

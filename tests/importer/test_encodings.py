@@ -1,10 +1,11 @@
-"""A guessed encoding always comes with sample words, and a choice corrects it."""
+"""A file that is not Unicode has the shop's code page, unless another is chosen."""
 
 import io
 
 import pytest
 
 from cartnet.importer.fields.context import ImportOptions
+from cartnet.importer.rows.code_pages import code_page_of
 from cartnet.importer.rows.encodings import (
     COMMON_ENCODING_NAMES,
     choose_encoding,
@@ -27,19 +28,31 @@ def read_names(data, encoding=None):
 
 
 @pytest.mark.parametrize(
-    ("encoding", "names"),
+    ("country", "language", "encoding", "names"),
     [
-        ("cp1250", "Pánské tričko, Dětská čepice, Červené víno, Svíčka"),
-        ("cp1250", "Świeca biała, Żółty ręcznik"),
-        ("iso8859-2", "Świeca biała, Pościel, Książka"),
-        ("cp1250", "Fűszer, Törölköző, Kávé"),
-        ("cp1250", "Čokolada, Svijeća, Đumbir"),
-        ("cp1257", "Žvakė, Arbatinė, Sūris"),
-        ("cp1251", "Свеча белая, Кружка большая"),
+        ("CZ", "en", "cp1250", "Pánské tričko, Dětská čepice"),
+        ("PL", "en", "cp1250", "Stół"),
+        (None, "hu", "cp1250", "Fűszer, Törölköző"),
+        ("LT", "en", "cp1257", "Žvakė, Arbatinė"),
+        ("UA", "en", "cp1251", "Свічка біла"),
+        ("GR", "en", "cp1253", "Καλώδιο 5 μ"),
+        ("TR", "en", "cp1254", "Çay bardağı, şık"),
+        ("JP", "en", "cp932", "マグカップ、青い"),
+        (None, "zh-TW", "big5", "藍色馬克杯"),
+        ("GB", "pl", "cp1252", "Butter ½ lb, Pâté £5"),
+        (None, None, "cp1252", "Smørrebrød"),
     ],
 )
-def test_other_code_pages_are_recognised(encoding, names):
-    assert read_names(price_list(names, encoding)) == names
+def test_the_shops_region_decides(country, language, encoding, names):
+    options = ImportOptions(code_page=code_page_of(country, language))
+    found = items(price_list(names, encoding), options)
+    assert ", ".join(item.name for item in found) == names
+
+
+def test_a_long_file_may_be_cut_inside_a_character():
+    for padding in "", "x", "xx":
+        data = f"{padding}{'€' * 500_000}".encode()
+        assert choose_encoding(io.BytesIO(data), None) == ("utf-8", None)
 
 
 @pytest.mark.parametrize(
@@ -49,6 +62,8 @@ def test_other_code_pages_are_recognised(encoding, names):
         "Crème brûlée, Théière à fleurs",
         "Jamón ibérico, Piña, Azúcar",
         "Categorías, Lámpara",
+        "Backform Ø 26 cm, Rosé 2024",
+        "Butter ½ lb, Pâté",
     ],
 )
 def test_western_text_is_read_with_a_warning(names):
@@ -61,16 +76,15 @@ def test_western_text_is_read_with_a_warning(names):
 @pytest.mark.parametrize(
     ("encoding", "names", "telling"),
     [
-        ("cp1252", "CASTAñAS ±", "CASTAñAS"),
-        ("cp1252", "Théière", "Théière"),
         ("cp1254", "Çay bardağı, şık", "bardağı"),
         ("cp1250", f"{'Lange Namen ' * 6}Dětská čepice", "Dětská"),
         ("cp850", "Mágico", "Mágico"),  # Its á is a no-break space on Windows.
         ("mac-cyrillic", "Свеча белая", "Свеча"),
     ],
 )
-def test_wrong_guess_is_shown_and_a_choice_corrects_it(encoding, names, telling):
-    """chardet misreads most of these."""
+def test_another_regions_file_is_shown_and_a_choice_corrects_it(
+    encoding, names, telling
+):
     data = price_list(names, encoding)
     guess, doubt = choose_encoding(io.BytesIO(data), None)
     as_guessed = telling.encode(encoding).decode(guess).replace("\xa0", " ")
@@ -81,35 +95,6 @@ def test_wrong_guess_is_shown_and_a_choice_corrects_it(encoding, names, telling)
     assert telling in read_names(data, encoding)
     assert telling in notice.text
     assert (notice.warning, notice.options) == (False, {})
-
-
-@pytest.mark.parametrize(
-    ("encoding", "names"),
-    [
-        ("cp1250", "Ořech"),
-        ("cp1252", "Smørrebrød"),
-        ("cp1250", "Stół"),
-        ("cp1252", "Crème"),
-    ],
-)
-def test_ambiguous_text_offers_the_other_reading(encoding, names):
-    data = price_list(names, encoding)
-
-    (notice,) = parse(data).notices
-
-    assert notice.warning
-    assert f'"{names}"' in notice.text
-    assert names in (read_names(data), read_names(data, notice.options["encoding"]))
-
-
-def test_a_reading_with_control_characters_is_not_offered():
-    """In ISO 8859, the byte of Windows's euro sign is a control character."""
-    names = "Espresso Müller 9 €, Äthiopien Sidamo, Rösterei Größenwahn, Zubehör"
-
-    (notice,) = parse(price_list(names, "cp1252")).notices
-
-    assert "read as Windows-1252" in notice.text
-    assert "\\u0080" not in notice.text
 
 
 def test_chosen_code_page_for_unicode_gets_a_warning():
@@ -139,11 +124,6 @@ def test_unicode_needs_no_warning(encoding, names):
     for chosen in (None, parse_encoding(encoding), encoding[:6].rstrip("-")):
         assert parse(data, ImportOptions(encoding=chosen)).notices == []
         assert read_names(data, chosen) == names
-
-
-def test_utf_8_does_not_use_chardet(monkeypatch):
-    monkeypatch.setattr("cartnet.importer.rows.encodings.chardet", None)
-    assert read_names(price_list("Käse", "utf-8")) == "Käse"
 
 
 @pytest.mark.parametrize("end", [bytes(500), b"\1\2"], ids=["padding", "controls"])
@@ -224,22 +204,6 @@ def test_pounds_are_not_imported_as_euros(title, price):
 
     assert "but the shop sells in EUR" in error.reason
     assert parse(data, currency="GBP").file_error is None
-
-
-@pytest.mark.parametrize(
-    ("encoding", "names"),
-    [
-        ("cp1252", "Mug £5, Café table"),
-        ("cp1252", "Egg cup (£ each), Jam jar"),
-        ("cp1250", "Świeca biała (10 ZŁ), Żółty ręcznik, Ł. Nowak"),
-        ("cp1250", "Świeca biała ZŁ10, Żółty ręcznik, Łyżka stołowa"),
-        ("mac-roman", "Crème brûlée £5, Théière à fleurs, Gâteau de Noël"),
-        ("cp866", "Чай чёрный 100 г, Кофе молотый 250 г, Шоколад молочный 90г"),
-        ("cp737", "Καλώδιο ρεύματος 5 μ, Σχοινί λευκό 10 μ, Ταινία μονωτική 20μ"),
-    ],
-)
-def test_only_a_real_pound_sign_affects_the_guess(encoding, names):
-    assert read_names(price_list(names, encoding)) == names
 
 
 @pytest.mark.parametrize("odd", ["Silk èpil", "It´s Tivùsat"])

@@ -38,8 +38,8 @@ def build(rows, version=4, code_page=None, extra=b""):
     return data + record(0x0A)
 
 
-def read(data, chosen=None):
-    sheets = read_sheets(io.BytesIO(data), chosen)
+def read(data, chosen=None, **options):
+    sheets = read_sheets(io.BytesIO(data), chosen, **options)
     return [(sheet, [row for _, row in sheet.rows()]) for sheet in sheets]
 
 
@@ -76,21 +76,20 @@ def test_hidden_rows_are_found():
 
 
 @pytest.mark.parametrize(
-    ("code_page", "chosen", "is_guess"),
+    ("code_page", "chosen", "region"),
     [
-        (1250, None, False),
-        (None, "cp1250", False),
-        (1252, "cp1250", False),
-        *((unusable, None, True) for unusable in (None, 0, 367, 1200)),
+        (1250, None, "cp1252"),
+        (None, "cp1250", "cp1252"),
+        (1252, "cp1250", "cp1252"),
+        *((unusable, None, "cp1250") for unusable in (None, 0, 367, 1200)),
     ],
 )
-def test_encoding_is_chosen_declared_or_detected(code_page, chosen, is_guess):
+def test_encoding_is_chosen_declared_or_regional(code_page, chosen, region):
     data = build([[POLISH.encode("cp1250")]], code_page=code_page)
-    [(sheet, rows)] = read(data, chosen)
+    [(sheet, rows)] = read(data, chosen, code_page=region)
     assert rows == [[POLISH]]
-    assert sheet.encoding_doubt == find_encoding_doubt(io.BytesIO(data), chosen)
+    assert sheet.encoding_doubt == find_encoding_doubt(io.BytesIO(data), chosen, region)
     assert "Łyżka" in sheet.encoding_doubt.sample.words
-    assert bool(sheet.encoding_doubt.alternative) == is_guess
 
 
 @pytest.mark.parametrize("chosen", ["utf-8", "utf-16"])

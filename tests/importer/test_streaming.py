@@ -22,7 +22,7 @@ def test_chunk_boundaries(encoding: str, monkeypatch: pytest.MonkeyPatch) -> Non
     name = "マグカップ、青い" if encoding == "cp932" else "Théière"
     rows = [[f"i{n}", name, "1.00", "x" * n + "\r\nmore"] for n in range(1, 40)]
     data = csv_text([["id", "name", "price", "description"], *rows]).encode(encoding)
-    options = ImportOptions(encoding="cp1252" if encoding == "cp1252" else None)
+    options = ImportOptions(encoding=encoding if encoding.startswith("cp") else None)
     whole = items(data, options)
     assert [item.name for item in whole] == [name] * len(rows)
 

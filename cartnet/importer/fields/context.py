@@ -8,6 +8,7 @@ from cartnet.base.currencies import Currency
 from cartnet.importer.fields.cells.money import ParsedNumber, PriceReading, parse_number
 from cartnet.importer.fields.columns.column_names import Field
 from cartnet.importer.fields.columns.headers import Header
+from cartnet.importer.rows.code_pages import WESTERN
 from cartnet.importer.rows.corrections import Correction
 from cartnet.importer.rows.sheets import Cell
 
@@ -44,6 +45,7 @@ class ImportOptions:
     :ivar sheets: the sheets to import. If empty, all recognised sheets are imported.
     :ivar header_row: the number of the row with the titles, or 0 if there is none.
     :ivar encoding: the name of the codec for a text file.
+    :ivar code_page: the codec of the shop's region, for text that is not Unicode.
     :ivar heading_categories: whether a heading is the category of the rows below it.
     :ivar heading_names: whether a heading is put before the names below it.
     :ivar keep_repeats: whether rows that share a SKU get ids of their own.
@@ -96,6 +98,7 @@ class ImportOptions:
     content_from_options: bool = False
     inferred_prices: PriceReading | None = None
     timezone: str = "UTC"
+    code_page: str = WESTERN
 
     def omits_row(self, number: int) -> bool:
         return any(first <= number <= last for first, last in self.omit_rows)

@@ -84,6 +84,7 @@ def find_tables(
     sheets = read_sheets(
         file,
         options.encoding,
+        code_page=options.code_page,
         is_title=is_known_title,
         is_omitted=options.omits_row,
         read_xml=read_feed,

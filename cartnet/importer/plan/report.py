@@ -28,7 +28,7 @@ _LEAD_INS: Final = {
     "add_again": "if this is a new delivery",
     "same_delivery": "to do so",
     "content_from_options": "to use them",
-    "encoding": "to use the other encoding",
+    "encoding": "to do so",
     "skip_bad_rows": "to do so",
     "keep_repeats": "to give them ids from their names",
     "omit_zero_prices": "to leave them out",

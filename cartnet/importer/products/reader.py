@@ -195,8 +195,8 @@ class FileReader:
 
     def _file_notices(self) -> Iterator[Notice]:
         if doubt := self.chosen[0].sheet.encoding_doubt:
-            options = {"encoding": doubt.alternative.name} if doubt.alternative else {}
-            is_settled = self._options.encoding and not doubt.alternative
+            options = {"encoding": doubt.unicode} if doubt.unicode else {}
+            is_settled = self._options.encoding and not doubt.unicode
             yield Notice(doubt.text, options, warning=not is_settled)
         if self.skipped:
             yield Notice(

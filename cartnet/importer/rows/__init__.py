@@ -14,6 +14,7 @@ Read in this order::
 
     sheets.py          detects the file's format, and yields its sheets and their rows
     errors.py          the error that rejects a whole file
+    code_pages.py      the encoding in which Excel saves text in each region
     encodings.py       decodes a text file, and picks the words that show a wrong guess
     csv_rows.py        splits CSV into cells
     workbooks.py       reads Excel and LibreOffice workbooks

@@ -1,7 +1,8 @@
 """Turns a file's bytes into text, and shows the user what a guessed encoding gives.
 
 Only Unicode can be recognised for certain. A table has too few accented letters to tell
-the legacy encodings apart, so any other file comes with sample words to check.
+the legacy encodings apart. So any other file is read in the code page of the shop's
+region, and comes with sample words to check.
 """
 
 import codecs
@@ -14,55 +15,23 @@ from typing import IO, Final, NamedTuple
 import msgspec
 lazy import chardet
 
+from cartnet.importer.rows.code_pages import WESTERN
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.text import printable, quoted
 
 _CHUNK_BYTES: Final = 256 * 1024
 _BLOCK_BYTES: Final = 4096
 
-_EXCERPT_BLOCKS: Final = 50
-"""More than the 200,000 bytes that chardet reads, so it allows for a cut character."""
+_EXCERPT_BLOCKS: Final = 256
+"""The most blocks that decide the encoding. A whole file may not fit into memory."""
 
-_DETECTED: Final = (
+_UNICODE: Final = (
     *("ascii", "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"),
     *("utf-32", "utf-32-le", "utf-32-be"),
-    *(f"cp{number}" for number in range(1250, 1259)),
-    *("cp874", "cp932", "cp949", "gb18030", "big5", "euc_jp", "koi8-r", "mac-roman"),
-    *("iso8859-1", "iso8859-2", "iso8859-7", "iso8859-15"),
-    *("cp737", "cp850", "cp852", "cp857", "cp866"),
 )
-"""The encodings that chardet chooses from. Each further one causes wrong guesses."""
 
 _XML_DECLARATION: Final = re.compile(rb"""(?i)\s*<\?xml[^<>]*encoding=["'](?!utf)""")
 """Matches a declared legacy encoding, which chardet follows only if it is included."""
-
-_READ_AS: Final = {
-    "ascii": "utf-8",
-    "utf-8-sig": "utf-8",
-    "iso8859-1": "cp1252",
-    "iso8859-9": "cp1254",
-    "euc_kr": "cp949",
-    "shift_jis_2004": "cp932",
-}
-"""The codecs for some of chardet's answers. Browsers read these names like this too."""
-
-_POUND_SIGN: Final = re.compile(
-    rb"(?<![A-Za-z\x80-\xff])\xa3(?![.A-Za-z\x80-\xff])|(?<![Z\x80-\xff])\xa3\.?\d"
-)
-"""Matches a lone ``£`` or ``GB£5`` in Windows-1252, but not ``ZŁ`` or ``Ł. Nowak``.
-
-chardet often takes the sign for a letter. The import would then miss that the prices
-are in a foreign currency.
-"""
-
-_UNIT_AT_POUND_SIGN: Final = ("cp737", "cp866")
-"""The codecs in which the byte of ``£`` is a unit: Greek metres, and Russian grams."""
-
-_NON_LATIN_WORD: Final = re.compile(rb"(?:([\x80-\xff])(?!\1)){4}")
-"""Matches four letters of another alphabet, but not a row of dashes or spaces."""
-
-_ISO_8859_CONTROL: Final = re.compile(rb"[\x80-\x9f]")
-"""Matches the bytes that no text in ISO 8859 has, such as Windows's euro sign."""
 
 _DISPLAY_NAMES: Final = {
     "utf-16-le": "UTF-16",
@@ -107,23 +76,20 @@ class EncodingSample(msgspec.Struct, frozen=True):
 class EncodingDoubt(NamedTuple):
     """The words by which the user can check a file's encoding.
 
-    :ivar alternative: the same words in the next likeliest encoding, if there is one.
+    :ivar unicode: the file's real encoding, if that is Unicode but another was chosen.
     """
 
     sample: EncodingSample
-    alternative: EncodingSample | None
+    unicode: str | None = None
 
     @property
     def text(self) -> str:
         """The doubt as sentences for the user."""
-        text = (
+        return (
             f"The file was read as {self.sample.name}, which gives"
             f" {', '.join(map(quoted, self.sample.words))}. If that is wrong, choose"
-            " another encoding."
+            f" {self.unicode or 'another encoding'}."
         )
-        if other := self.alternative:
-            text += f" {other.name} would give {quoted(other.words[0])}."
-        return text
 
 
 def parse_encoding(name: str) -> str:
@@ -144,28 +110,37 @@ def parse_encoding(name: str) -> str:
 
 
 def choose_encoding(
-    file: IO[bytes], chosen: str | None
+    file: IO[bytes], chosen: str | None, code_page: str = WESTERN
 ) -> tuple[str, EncodingDoubt | None]:
     """Return the name of a text file's codec, and a doubt unless the file is Unicode.
 
-    A file that does not look like text gets UTF-8, so :func:`decode` will refuse it.
+    A file that does not look like text gets UTF-8, so :func:`decode` may refuse it.
 
     :param chosen: the codec that the user has chosen, if any.
+    :param code_page: the codec for a file that is not Unicode, and declares none.
     """
-    excerpt = _read_excerpt(file)
-    # UTF-16 can be valid as UTF-8 too, but it has null bytes.
-    is_utf8 = b"\0" not in excerpt and _is_utf8(file)
-    guesses = ["utf-8"] if is_utf8 else _guess_encodings(excerpt)
-    best = guesses[0] if guesses else "utf-8"
-    is_unicode = bool(guesses) and best.startswith("utf")
+    data = _read_excerpt(file)
+    found = chardet.detect(
+        data,
+        max_bytes=len(data) or 1,
+        include_encodings=None
+        if _XML_DECLARATION.match(data)
+        else (*_UNICODE, code_page),
+        compat_names=False,
+        prefer_superset=True,
+        no_match_encoding=code_page,
+    )["encoding"]
+    best = "utf-8" if found is None or (data.isascii() and b"\0" not in data) else found
+    best = best.removesuffix("-sig")
     encoding = chosen or best
     if chosen in ("utf-16", "utf-32"):  # These names do not give the byte order.
         encoding = best if best.startswith(chosen) else f"{chosen}-le"
-    if is_unicode and display_name(encoding) == display_name(best):
+    unicode = display_name(best) if found and best.startswith("utf") else None
+    if display_name(encoding) == unicode or (found is None and not chosen):
         return encoding, None
-    # Only Unicode contradicts a choice, which may have been made for an earlier file.
-    rivals = guesses if is_unicode or not chosen else []
-    return encoding, _find_doubt(excerpt, encoding, rivals)
+    words = _pick_words(data.decode(encoding, "replace"))
+    sample = EncodingSample(display_name(encoding), words)
+    return encoding, EncodingDoubt(sample, unicode) if words else None
 
 
 def display_name(encoding: str) -> str:
@@ -211,65 +186,10 @@ def _read_excerpt(file: IO[bytes]) -> bytes:
     return first + b"".join(islice(others, _EXCERPT_BLOCKS))
 
 
-def _is_utf8(file: IO[bytes]) -> bool:
-    try:
-        for _ in decode(file, "utf-8"):
-            pass
-    except UnreadableFile:
-        return False
-    return True
-
-
-def _guess_encodings(excerpt: bytes) -> list[str]:
-    """Return the codecs that fit, the likeliest first. Binary data has none."""
-    guesses = chardet.detect_all(
-        excerpt,
-        ignore_threshold=True,
-        include_encodings=None if _XML_DECLARATION.match(excerpt) else _DETECTED,
-        compat_names=False,
-        prefer_superset=False,
-        no_match_encoding=None,
-    )
-    names = filter(None, (guess["encoding"] for guess in guesses))
-    fitting = [_READ_AS.get(name, name) for name in names]
-    if fitting and _has_pound_sign(excerpt, fitting[0]):
-        fitting.sort(key=_misreads_pound_sign)
-    return fitting
-
-
-def _has_pound_sign(excerpt: bytes, likeliest: str) -> bool:
-    if likeliest in _UNIT_AT_POUND_SIGN and _NON_LATIN_WORD.search(excerpt):
-        return False
-    return bool(_POUND_SIGN.search(excerpt))
-
-
-def _misreads_pound_sign(codec: str) -> bool:
-    return not codec.startswith("utf") and b"\xa3".decode(codec, "replace") != "£"
-
-
-def _find_doubt(excerpt: bytes, codec: str, rivals: list[str]) -> EncodingDoubt | None:
-    """Pick the words that best show whether a codec is right. ASCII has none."""
-
-    def read_as(other: str, word: str) -> str:
-        return word.encode(codec, "replace").decode(other, "replace")
-
-    text = excerpt.decode(codec, "replace")
-    words = [word for word in dict.fromkeys(_WORD.findall(text)) if not word.isascii()]
-    if not words:
-        return None
-    if _ISO_8859_CONTROL.search(excerpt):
-        rivals = [each for each in rivals if not each.startswith("iso8859")]
-    rival = next((r for r in rivals if excerpt.decode(r, "replace") != text), None)
-    if rival:
-        words.sort(key=lambda word: read_as(rival, word) == word)
-    shown = list(islice(_with_new_letters(words), _WORDS_SHOWN_MAX))
-    others = _sample(rival, [read_as(rival, word) for word in shown]) if rival else None
-    return EncodingDoubt(_sample(codec, shown), others)
-
-
-def _sample(codec: str, words: list[str]) -> EncodingSample:
-    shown = (printable(word.replace("\N{NO-BREAK SPACE}", " ")) for word in words)
-    return EncodingSample(display_name(codec), tuple(shown))
+def _pick_words(text: str) -> tuple[str, ...]:
+    """Return the words that best show whether a text was decoded correctly."""
+    words = islice(_with_new_letters(_WORD.findall(text)), _WORDS_SHOWN_MAX)
+    return tuple(printable(word.replace("\N{NO-BREAK SPACE}", " ")) for word in words)
 
 
 def _with_new_letters(words: list[str]) -> Iterator[str]:

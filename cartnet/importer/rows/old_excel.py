@@ -36,13 +36,14 @@ class OldWorkbook:
     It raises :class:`UnreadableFile` if it is damaged or does not fit its encoding.
 
     :param chosen: the codec that the user has chosen, which overrides the file's own.
+    :param code_page: the codec to use if the file has none either.
     """
 
-    def __init__(self, data: bytes, chosen: str | None) -> None:
+    def __init__(self, data: bytes, chosen: str | None, code_page: str) -> None:
         self._book = book = _open(data)
         check_sheet_count(book.nsheets)
         self.encoding, self.encoding_doubt = choose_encoding(
-            io.BytesIO(_all_text(book)), chosen or _declared_encoding(book)
+            io.BytesIO(_all_text(book)), chosen or _declared_encoding(book), code_page
         )
         self._sheets = {self._decode(each.name): each for each in book.sheets()}
 

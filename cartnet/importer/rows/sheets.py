@@ -16,6 +16,7 @@ from cartnet.base.limits import (
     IMPORT_FILE_BYTES_MAX,
     IMPORT_ROW_CHARACTERS_MAX,
 )
+from cartnet.importer.rows.code_pages import WESTERN
 from cartnet.importer.rows.csv_rows import SEPARATORS, detect_separator, read_csv
 from cartnet.importer.rows.encodings import (
     EncodingDoubt,
@@ -134,6 +135,7 @@ def read_sheets(
     file: IO[bytes],
     encoding: str | None = None,
     *,
+    code_page: str = WESTERN,
     is_title: Callable[[str], bool] = lambda _: False,
     is_omitted: Callable[[int], bool] = lambda _: False,
     read_xml: Callable[[TextFile], Sheet] = _reject_xml,
@@ -141,6 +143,7 @@ def read_sheets(
     """Yield each sheet of a workbook, or the single table of a text file.
 
     :param encoding: the codec for text or Excel 2 to 4, if the user has chosen one.
+    :param code_page: that codec otherwise, unless the file is Unicode or declares one.
     :param is_title: tells whether a text is a column title that the caller expects.
         That helps to detect the separator of a CSV file.
     :param is_omitted: tells by its number whether the user leaves out a CSV row.
@@ -153,13 +156,13 @@ def read_sheets(
     if not any(chunk.strip(b"\0 \r\n\t") for chunk in read_chunks(file)):
         raise UnreadableFile("the file is empty")
     if not is_workbook(file):
-        text = _open_text(file, encoding)
+        text = _open_text(file, encoding, code_page)
         is_xml = text.head.lstrip().startswith("<")
         sheet = read_xml(text) if is_xml else _csv_sheet(text, is_title, is_omitted)
         yield replace(sheet, fraction_read=lambda: file.tell() / size)
         return
     if is_old_excel(file):
-        yield from _old_excel_sheets(read_workbook_bytes(file), encoding)
+        yield from _old_excel_sheets(read_workbook_bytes(file), encoding, code_page)
         return
     workbook = Workbook(file)
     for name, is_hidden in workbook.sheets():
@@ -176,18 +179,23 @@ def read_sheets(
         )
 
 
-def find_encoding_doubt(file: IO[bytes], chosen: str | None) -> EncodingDoubt | None:
+def find_encoding_doubt(
+    file: IO[bytes], chosen: str | None, code_page: str = WESTERN
+) -> EncodingDoubt | None:
     """Return the doubt that a file's sheets have, even if it is no usable table."""
     if not is_workbook(file):
-        return choose_encoding(file, chosen)[1]
+        return choose_encoding(file, chosen, code_page)[1]
     if is_old_excel(file):
         with suppress(UnreadableFile):
-            return OldWorkbook(read_workbook_bytes(file), chosen).encoding_doubt
+            data = read_workbook_bytes(file)
+            return OldWorkbook(data, chosen, code_page).encoding_doubt
     return None
 
 
-def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
-    workbook = OldWorkbook(data, chosen)
+def _old_excel_sheets(
+    data: bytes, chosen: str | None, code_page: str
+) -> Iterator[Sheet]:
+    workbook = OldWorkbook(data, chosen, code_page)
     layout = XlsLayout(data, workbook.encoding)
     for name in workbook.sheet_names():
         yield Sheet(
@@ -201,8 +209,8 @@ def _old_excel_sheets(data: bytes, chosen: str | None) -> Iterator[Sheet]:
         )
 
 
-def _open_text(file: IO[bytes], chosen: str | None) -> TextFile:
-    encoding, doubt = choose_encoding(file, chosen)
+def _open_text(file: IO[bytes], chosen: str | None, code_page: str) -> TextFile:
+    encoding, doubt = choose_encoding(file, chosen, code_page)
     head = ""
     # A wrong encoding is reported later, when the rows are read.
     with suppress(UnreadableFile):

@@ -15,8 +15,8 @@ The command gives up after 30 s without progress. If it was interrupted, run it 
   with other values for an earlier sheet's SKUs is skipped. If ``--replace`` would then
   remove one of that sheet's items, the import fails.
 - Without ``--header-row``, the header is the row near the top with the most known
-  titles. Without ``--encoding``, a file that is not Unicode has its encoding guessed,
-  and a warning quotes some words to check.
+  titles. Without ``--encoding``, a file that is not Unicode is read in the Windows
+  code page of the shop's country, and a warning quotes some words to check.
 - In ``--omit-rows``, ``500-`` means from row 500 to the end.
 - ``--correct`` applies to every sheet, unless you name one. ``F[few]=3`` matches only
   whole cells, and ignores case.

@@ -53,6 +53,7 @@ lazy from cartnet.importer.importer import Importer, Progress, read_plan
 lazy from cartnet.importer.plan.report import Report, format_remark
 lazy from cartnet.importer.writer import CsvExport
 lazy from cartnet.web.files.plan_runners import PlanHost, needs_child
+lazy from cartnet.web.files.upload_reader import fetch_code_page
 lazy from cartnet.web.http.channel import HttpRequest
 
 PARAMETERS: Final = (
@@ -164,7 +165,10 @@ class CatalogueFileHandlers:
         try:
             info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
             currency = Currency(info.currency, info.decimals)
-            options = dataclasses.replace(options, timezone=info.timezone)
+            code_page = await fetch_code_page(shop)
+            options = dataclasses.replace(
+                options, timezone=info.timezone, code_page=code_page
+            )
             zone = ZoneInfo(info.timezone)
             today = datetime.fromtimestamp(environment.wall(), zone).date()
             with closing(

@@ -40,7 +40,7 @@ async def upload_discounts(
     context = settings, stored, environment.wall(), trusts_minimums, highest_price
     await load_lazy_imports(__name__, environment)
     report, encoding = await read_upload(
-        environment, plan_upload, data, *context, encoding=query.get("encoding")
+        environment, shop, plan_upload, data, *context, encoding=query.get("encoding")
     )
     report.encoding = encoding
     if dearest is None and any(each.amount for each in report.discounts):

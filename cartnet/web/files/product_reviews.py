@@ -36,7 +36,7 @@ async def upload_reviews(
     context = info.timezone, environment.wall()
     await load_lazy_imports(__name__, environment)
     plan, encoding = await read_upload(
-        environment, plan_upload, data, *context, encoding=query.get("encoding")
+        environment, shop, plan_upload, data, *context, encoding=query.get("encoding")
     )
     plan.report.encoding = encoding
     reviews = await review_upload.select_new(shop, plan)

@@ -65,6 +65,7 @@ class RedirectFileHandlers:
         await load_lazy_imports(__name__, self._environment)
         plan, encoding = await read_upload(
             self._environment,
+            shop,
             plan_upload,
             data,
             hosts,

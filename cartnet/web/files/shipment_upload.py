@@ -64,6 +64,7 @@ class ShipmentUpload:
         await load_lazy_imports(__name__, self.environment)
         report, encoding = await read_upload(
             self.environment,
+            shop,
             read_parcels,
             data,
             *chosen,

@@ -39,6 +39,7 @@ class TaxTableUpload:
         # Even a tiny file is costly, because one range can have 100,000 postcodes.
         plan, encoding = await read_upload(
             self._environment,
+            shop,
             plan_upload,
             data,
             settings,

@@ -10,19 +10,34 @@ from cartnet.base.child_process import TookTooLong, limit_memory, serve_calls
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.worker_process import WorkerProcess
+from cartnet.importer.rows.code_pages import code_page_of
 from cartnet.importer.rows.encodings import EncodingSample, parse_encoding
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import find_encoding_doubt
 from cartnet.importer.rows.wxr import is_wxr
+from cartnet.shop.assembly.shop_info import GET_SHOP
 from cartnet.web.files.plan_runners import (
     WORKBOOK_MEMORY_BYTES_MAX,
     WORKBOOK_SECONDS_MAX,
     needs_child,
 )
+from cartnet.web.files.shop_client import ShopClient
+
+
+class _Region(msgspec.Struct, frozen=True):
+    country: str | None = None
+    language: str | None = None
+
+
+async def fetch_code_page(shop: ShopClient) -> str:
+    """Return the codec for the shop's uploads that are not Unicode."""
+    region = await shop.send(GET_SHOP().decoded_as(_Region))
+    return code_page_of(region.country, region.language)
 
 
 async def read_upload[T](
     environment: Environment,
+    shop: ShopClient,
     function: Callable[..., T | UnreadableFile],
     data: bytes,
     *arguments: object,
@@ -43,7 +58,7 @@ async def read_upload[T](
     except UnreadableFile as error:
         raise ApiError("bad_request", str(error)) from None
     plan: T | UnreadableFile
-    job = function, data, arguments, codec
+    job = function, data, arguments, codec, await fetch_code_page(shop)
     if is_costly or needs_child(io.BytesIO(data)):
         child = WorkerProcess(__name__, "reads the file", environment)
         try:
@@ -68,9 +83,13 @@ def _read[T](
     data: bytes,
     arguments: tuple[object, ...],
     codec: str | None,
+    code_page: str,
 ) -> tuple[T, EncodingSample | None]:
     # WordPress's exports are always read as Unicode.
-    doubt = None if is_wxr(data) else find_encoding_doubt(io.BytesIO(data), codec)
+    file = io.BytesIO(data)
+    doubt = None if is_wxr(data) else find_encoding_doubt(file, codec, code_page)
+    if doubt is not None:
+        codec = parse_encoding(doubt.sample.name)
     return function(data, *arguments, encoding=codec), doubt.sample if doubt else None
 
 

@@ -48,7 +48,7 @@ _ENCODING: Final = {
     "type": "string",
     "enum": list(COMMON_ENCODING_NAMES),
     "description": "the encoding of a text file. Unless it is Unicode, the default is"
-    " a guess",
+    " the Windows code page of the shop's country",
 }
 _COLUMN: Final = {"type": "string", "description": "a column's title or letter"}
 _CSV_FORMAT: Final[dict[str, dict[str, Any]]] = {

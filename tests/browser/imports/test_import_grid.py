@@ -88,7 +88,7 @@ def test_text_file_without_a_header_by_keyboard(browsers, shop):
             press(field(page, column), "ArrowDown")
     expect(products).to_contain_text("h-1")
     expect(field(page, "C")).to_be_focused()
-    page.get_by_role("button", name="Read it as Windows-1250").click()
+    page.get_by_label("Encoding").select_option("Windows-1250")
     expect(products).to_contain_text("Svíčka")
 
     page.get_by_label("Header row", exact=True).select_option("1")

@@ -471,7 +471,7 @@ def test_code_of_a_group_is_no_heading(shop, end, columns):
 def test_encoding_warning_quotes_the_doubtful_words(shop):
     names = ("Löffel", "Bürste", "Säge", "Tür", "Opa\xb4s Tee", "Crème")
     text = "Name;Preis\n" + "".join(f"{name};1,00\n" for name in names)
-    assert 'gives "Opa\xb4s", "Löffel", "Bürste", "Säge", "Crème".' in shop.send(
+    assert 'gives "Löffel", "Bürste", "Säge", "Opa\xb4s", "Crème".' in shop.send(
         text.encode("cp1252")
     )
 

@@ -41,11 +41,25 @@ def test_guess_is_reported_and_a_choice_is_used(send, path):
     guessed = send("POST", f"{path}?check=true", legacy).json
     chosen = send("POST", f"{path}?check=true&encoding=MAC-CYRILLIC", legacy).json
 
-    assert guessed["encoding"]["words"]
+    # The file is refused if it has a byte that Windows-1252 lacks.
+    assert guessed.get("error", {"details": guessed})["details"]["encoding"]["words"]
     assert {**guessed, "encoding": None} != unicode
     assert {**chosen, "encoding": None} == unicode
     assert chosen["encoding"]["name"] == "MAC-CYRILLIC"
     assert WORD in chosen["encoding"]["words"][0]
+
+
+def test_the_shops_country_decides(send):
+    version = send("GET", "settings").json["version"]
+    change = {"expected_version": version, "country": "PL"}
+    assert send("PATCH", "settings", change).status == 200
+    products = "SKU;Name;Price\nS1;Stół;5,00\n".encode("cp1250")
+
+    report = send("POST", "catalogue?check=true", products).json
+    error = send("POST", "discounts.csv", "Stół,Łyżka".encode("cp1250")).json["error"]
+
+    assert report["items"][0]["name"] == "Stół"
+    assert error["details"]["encoding"]["words"] == ["Stół", "Łyżka"]
 
 
 def test_refusal_shows_the_encoding(send):

@@ -70,8 +70,9 @@ Its columns can be in any order. A missing column or an empty cell changes nothi
 file with ``id,price`` changes only prices. A new product needs a name and a price. An
 overlong name, description, category or option is shortened.
 
-In every upload, the encoding of a file that is not Unicode is a guess. The report then
-quotes some words. If they look wrong, choose another ``encoding``.
+In every upload, a file that is not Unicode is read in the Windows code page of the
+shop's country, or else of its language. The report then quotes some words. If they look
+wrong, as with a file from another region, choose another ``encoding``.
 
 :column id: The SKU, which must be unique in the whole file. If it is empty, an id is
     made from the name.
