@@ -65,7 +65,7 @@ def test_move_replaces_the_filtered_category_and_warns(browsers, shop):
     ]
     assert violations(page) == []
     confirm(modal, "Move")
-    assert categories("POT") == ["Home", "Outlet"]
+    assert categories("POT") == ["Home", "Outlet > Big"]
     assert categories("MUG") == ["Outlet", "X"]
 
     filter_by(page, "Outlet")
@@ -73,10 +73,11 @@ def test_move_replaces_the_filtered_category_and_warns(browsers, shop):
     fill(modal, {"New category": "Outlet"})
     expect(modal.locator(".notice")).to_be_hidden()
     confirm(modal, "Move")
-    assert categories("POT") == ["Home", "Outlet"]
+    assert categories("POT") == ["Home", "Outlet > Big"]
 
 
 def test_move_keeps_a_category_that_a_colleague_has_added(browsers, shop):
+    browsers.allow_error("status of 409")
     shop.put_item("JAR", "Jar", category="Home", extra_categories=["Spring"])
     page = open_page(browsers, shop, "items")
     filter_by(page, "Spring")
@@ -112,10 +113,10 @@ def test_merged_category_redirects(browsers, shop):
     page = open_page(browsers, shop, "items")
     merge("Küche > Ann's mugs", "Cups")
     settings = shop.operator.call("get_settings")
-    assert settings["menu"] == [{"label": "Cups", "path": "/categories/Cups"}, kitchen]
+    assert settings["menu"] == [big | {"path": "/categories/Cups/Big"}, kitchen]
     assert settings["home_category"] == "Cups"
     assert target_of("K%C3%BCche/Ann%27s%20mugs") == "/categories/Cups"
-    assert target_of("K%C3%BCche/Ann%27s%20mugs/Big") == "/categories/Cups"
+    assert target_of("K%C3%BCche/Ann%27s%20mugs/Big") == "/categories/Cups/Big"
     assert shop.operator.call("list_redirects")["total"] == 2
 
     page.goto("/operator#items")

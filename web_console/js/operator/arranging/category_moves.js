@@ -22,13 +22,26 @@ export function categoriesOf(/** @type {Api.Item} */ item) {
 }
 
 /**
- * Return an item's categories, with `to` in place of those within `from`, or else of the main one.
+ * Return the place of a category after `from` has moved to `to`. A subcategory moves along with it,
+ * unless it is within `to` already.
+ * @type {(category: string, from: string, to: string) => string}
+ */
+export function movedPath(category, from, to) {
+  const ancestry = pathAndAncestors(category);
+  const depth = ancestry.indexOf(from) + 1;
+  if (depth === 0 || ancestry.indexOf(to) >= depth) return category;
+  const below = categoryPath(category).split(CATEGORY_SEPARATOR).slice(depth);
+  return [to, ...below].filter(Boolean).join(CATEGORY_SEPARATOR);
+}
+
+/**
+ * Return an item's categories, with `to` in place of `from`, or else of the main one.
  * @type {(item: Api.Item, from: string | undefined, to: string) => Partial<Api.Item>}
  */
 export function movedCategories(item, from, to) {
   const category = item.category ?? "";
   const extra = item.extra_categories ?? [];
-  const replace = (path = "") => (from && pathAndAncestors(path).includes(from) ? to : path);
+  const replace = (path = "") => (from ? movedPath(path, from, to) : path);
   const [main, ...others] = new Set([from ? replace(category) : to, ...extra.map(replace)]);
   return { category: main, extra_categories: others.filter(Boolean) };
 }

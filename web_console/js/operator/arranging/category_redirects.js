@@ -6,7 +6,7 @@ import { api, newIdempotencyKey } from "../../lib/api.js";
 import { toast } from "../../lib/toast.js";
 import { findWhile } from "../items/item_api.js";
 import { attempt } from "../widgets/requests.js";
-import { categoriesOf } from "./category_moves.js";
+import { categoriesOf, movedPath } from "./category_moves.js";
 
 /** @typedef {import("./category_moves.js").Move} Move */
 
@@ -16,19 +16,24 @@ export function categoryUrl(/** @type {string} */ category) {
 }
 
 /**
- * Redirect the categories that some moves have emptied to the category `to`, or to all products if
- * that is "". The moves have already been saved, so a failure only causes a warning.
- * @type {(moves: Move[], to: string) => Promise<unknown>}
+ * Redirect the categories that some moves have emptied. A subcategory of `from` leads to its new
+ * place, and any other to the category `to`, or to all products if that is "". The moves have
+ * already been saved, so a failure only causes a warning.
+ * @type {(moves: Move[], from: string | undefined, to: string) => Promise<unknown>}
  */
-export function redirectEmptiedCategories(moves, to) {
-  const target = to ? categoryUrl(to) : "/products";
+export function redirectEmptiedCategories(moves, from, to) {
+  const placeOf = (/** @type {string} */ category) => {
+    const moved = from ? movedPath(category, from, to) : category;
+    return moved === category ? to : moved;
+  };
   const redirect = async () => {
-    const emptied = await findEmptiedCategories(moves);
-    if (emptied.length === 0) return;
-    await removeCategoryRedirect(to);
-    const redirects = emptied.map((category) => ({ source: categoryUrl(category), target }));
-    await api("POST", "/redirects", { body: { redirects } });
-    if (to) await updateLinks(emptied, to);
+    for (const [place, emptied] of Map.groupBy(await findEmptiedCategories(moves), placeOf)) {
+      await removeCategoryRedirect(place);
+      const target = place ? categoryUrl(place) : "/products";
+      const redirects = emptied.map((category) => ({ source: categoryUrl(category), target }));
+      await api("POST", "/redirects", { body: { redirects } });
+      if (place) await updateLinks(emptied, place);
+    }
   };
   const warning =
     "Links to the old category may no longer work, because they could not be updated. Somebody " +

@@ -86,6 +86,7 @@ export function moveDialog(getItems, { from, promotions, withCodes }) {
     verb: "Move",
     description:
       `The new category replaces ${replaced}. Other categories stay.` +
+      (from ? " Its subcategories move along." : "") +
       (withCodes ? "" : " You have no access to discount codes, so they are not checked."),
     fields: [category],
     content: [category.element, suggestions, warning],
@@ -100,7 +101,7 @@ export function moveDialog(getItems, { from, promotions, withCodes }) {
         { category, extra_categories },
       ]),
     }),
-    afterEdit: () => redirectEmptiedCategories(moves(), target()),
+    afterEdit: () => redirectEmptiedCategories(moves(), from, target()),
     outcome: "moved",
   };
 }
