@@ -4,6 +4,7 @@ A variant takes missing details from the others, but the inventory lists items b
 temporary database therefore sorts them by group, which needs little memory at any size.
 """
 
+import math
 import sqlite3
 import weakref
 from collections.abc import Iterator
@@ -30,6 +31,9 @@ from cartnet.web.pages.item_page import VARIANTS_BY_OPTION_MAX, inherit
 
 FEED_EXAMPLES_MAX: Final = 200
 """The most items that the product feed's report names for each problem."""
+
+_READ_LAG_SECONDS: Final = 5
+"""How long the catalogue may take to show that a drop or a sale has begun or ended."""
 
 _ITEMS_PER_TURN: Final = 50
 _CHUNK_BYTES: Final = 64 * 1024
@@ -83,6 +87,7 @@ class Feed:
     """One edition of the feed. Its file lasts until its last download has ended.
 
     :ivar is_closed: Whether it describes a closed shop.
+    :ivar changes_at: The wall-clock time of its next drop, or start or end of a sale.
     """
 
     PATH: Final = "/feeds/google.xml"
@@ -90,6 +95,7 @@ class Feed:
     def __init__(self, shop: Settings, url: str) -> None:
         self.report = FeedReport(url + self.PATH, 0, shop.prices_include_tax, {})
         self.is_closed = shop.closed
+        self.changes_at = math.inf
         self._shop = shop
         self._url = url
         self._file = TemporaryFile()  # noqa: SIM115 (the finaliser closes it)
@@ -114,6 +120,7 @@ class Feed:
                 if shares_id:
                     self.report.add_problem("same_id", item)
                 self.report.items += 1
+                self.changes_at = min([self.changes_at, *_next_moments(item, now)])
         self._file.write(google.FOOTER)
         self._file.flush()
 
@@ -121,6 +128,16 @@ class Feed:
         """Return a chunk of the file, which is empty at its end."""
         self._file.seek(offset)
         return self._file.read(_CHUNK_BYTES)
+
+
+def _next_moments(item: DisplayItem, now: float) -> Iterator[float]:
+    """Yield the times at which an item's entry must be written again."""
+    period = item.sale_period
+    moments = [item.available_from, period and period.ends_at]
+    if period and period.starts_at + _READ_LAG_SECONDS > now:
+        moments.append(period.starts_at)
+    for moment in filter(None, moments):
+        yield moment if moment > now else now + _READ_LAG_SECONDS
 
 
 async def _load(

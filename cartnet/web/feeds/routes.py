@@ -25,7 +25,7 @@ from cartnet.web.http.responses import respond
 FEED_REPORT: Final = "/api/v1/feed-report"
 
 FEED_SECONDS: Final = 300
-"""A web server reuses the product feed for this long."""
+"""A web server reuses the product feed for this long, or until a drop or a sale."""
 
 FEED_RETRY_SECONDS: Final = 30
 """The pause before a web server tries again to build the product feed."""
@@ -133,7 +133,10 @@ class FeedHandlers:
         async with self._lock:
             age_max = FEED_SECONDS if self._feed else FEED_RETRY_SECONDS
             is_due = self._real_clock.seconds() - self._built_at >= age_max
-            is_wrong = self._feed is not None and self._feed.is_closed != shop.closed
+            is_wrong = self._feed is not None and (
+                self._feed.is_closed != shop.closed
+                or self._wall() >= self._feed.changes_at
+            )
             if (is_due or is_wrong) and not self._settings.is_loading:
                 self._feed = None
                 try:

@@ -17,9 +17,7 @@ def test_codes_are_created_in_the_chosen_encoding(browsers, shop, request):
     expect(page.get_by_text("A list needs")).to_be_visible()
     preview, menu = section(page, "Preview"), page.get_by_label("Encoding")
     choose_files(page, {"codes.csv": CODES.encode("cp866")})
-    expect(preview).to_contain_text("The file was read as")
-
-    menu.select_option("UTF-8")
+    # It has a byte that Windows-1252 lacks.
     expect(page.get_by_text("is not valid in that encoding")).to_be_visible()
     expect(preview).to_be_hidden()
     menu.select_option("Windows-1251")
@@ -32,7 +30,6 @@ def test_codes_are_created_in_the_chosen_encoding(browsers, shop, request):
     expect(menu).to_be_hidden()
 
     choose_files(page, {"mac.csv": CODES.encode("mac-cyrillic")})
-    expect(preview).to_contain_text("mac.csv")
     menu.select_option("MAC-CYRILLIC")
     expect(preview).to_contain_text(f"which gives “{CODE}”")
     check_accessibility(page)

@@ -45,6 +45,21 @@ class ItemSaleTests(AppTestCase):
         end = datetime.fromtimestamp(self.sale["ends_at"], UTC)
         assert entry["g:sale_price_effective_date"].endswith(f"/{end:%Y-%m-%dT%H:%MZ}")
 
+    def test_the_cache_ends_with_a_drop_and_with_a_sale(self):
+        self.patch(routes, "FEED_SECONDS", 300)
+        begun = self.sale | {"starts_at": 0}
+        drop = self.sale["starts_at"]
+        self.call("change_item", item="tent", scheduled_sale=begun, available_from=drop)
+        assert self.entry()["g:availability"] == "out_of_stock"
+
+        self.console.clock.advance(10)
+        self.call("change_item", item="tent", available_from=0)
+        assert self.entry()["g:availability"] == "in_stock"
+
+        self.console.clock.advance(120)
+        self.call("change_item", item="tent", scheduled_sale={})
+        assert "g:sale_price" not in self.entry()
+
     def test_only_staff_see_it_before_its_notice(self):
         self.notice(0)
         for path in (
