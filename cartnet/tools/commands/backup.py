@@ -124,7 +124,8 @@ def run(parsed: argparse.Namespace, configuration: Configuration) -> int:
     if not credentials:
         sys.stdout.write(
             "The backup has no passwords, so every user needs a new one after "
-            "a restore.\n"
+            "a restore.\nIt has other private links for the orders, so restoring it "
+            "ends the mailed ones.\n"
         )
     return 0
 

@@ -116,6 +116,23 @@ def test_the_next_person_is_asked_and_gets_only_the_link(browsers, shop, email, 
     expect(page.get_by_text("No orders yet")).to_be_visible()
 
 
+def test_the_next_persons_checkout_lacks_the_guests_details(browsers, shop, email):
+    page = browsers.page()
+    assert page.request.post("/api/v1/session/guest", data={}).ok
+    add_to_cart(page)
+    page.goto("/#/checkout")
+    page.get_by_label("Name", exact=True).fill("Robin")
+    page.get_by_label("Email address").fill(email)
+    button(page, "Place order").click()
+    expect(page.locator("#to-pay")).to_be_visible()
+
+    page.goto("/#/login")
+    fill_login(page, shop.create_account())
+    button(dialog(page, QUESTION), "Do not add").click()
+
+    assert email not in stored(page)
+
+
 @pytest.mark.parametrize("agrees", [True, False])
 def test_a_new_account_is_offered_the_orders_address(browsers, shop, email, agrees):
     page = browsers.page()
@@ -226,7 +243,7 @@ def test_a_deletion_names_kept_orders_and_leaves_no_address(browsers, shop, emai
     staff = open_page(browsers, shop, f"people/{email}")
     button(staff, "More").click()
     staff.get_by_text("Delete account").click()
-    named = f"somebody else's: {other['number']}."
+    named = f"somebody else's: order {other['number']}."
     expect(dialog(staff, "Delete the account")).to_contain_text(named)
 
     page.goto("/#/account")

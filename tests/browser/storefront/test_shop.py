@@ -298,5 +298,5 @@ def test_form_errors_link_to_their_fields(browsers: Browsers, shop: ShopHelper) 
     page.keyboard.press("Enter")
 
     expect(page.get_by_role("alert")).to_contain_text("Incorrect")
-    expect(page.get_by_text("Incorrect username or password")).to_have_count(1)
+    expect(page.get_by_text("username or password")).to_have_count(1)
     expect(page.get_by_label("Username")).to_have_value(taken)

@@ -160,7 +160,7 @@ def _describe_skipped_numbers(shop: SettingsCache, details: _Details) -> Iterato
     if ends_at := details.get("ends_at"):
         yield (
             "Older unpaid orders may have been paid meanwhile. They do not expire until"
-            " you finish the review in the console, or until"
+            " you finish the review, or until"
             f" {format_time(shop, int(ends_at))}."
         )
 
@@ -261,7 +261,7 @@ _KINDS: Final = {
         "Tell your accountant about the new series. If the shop was simply off, nothing"
         " is lost. If it took orders after that time, they are missing: ask whoever"
         " runs the server to restore the latest backup.",
-        "/operator#/orders",
+        "/operator#/restore-review",
     ),
     "restore_review": _Kind(
         "Recent changes may be missing: please review the orders",

@@ -12,7 +12,7 @@ export async function describeKeptOrders(/** @type {string} */ user) {
     () => null,
   );
   const listed = `that ${isolateText(user)} added by their private links`;
-  const names = (kept?.orders ?? []).map(({ id, number }) => String(number ?? id));
+  const names = (kept?.orders ?? []).map(({ id, number }) => `order ${number ?? id}`);
   const isComplete = kept !== null && !kept.missing_shards;
   if (names.length === 0) return isComplete ? "" : `Any orders ${listed} are not erased.`;
   const all = formatList(isComplete ? names : [...names, "possibly others"]);

@@ -73,7 +73,7 @@ export function watchRestoreReview() {
 
 /** The page that lists what staff should check after a restore. */
 export class RestoreReview {
-  title = "Review after a restore";
+  title = "Review after a restore or interruption";
   element = h("div", { class: "stack" });
 
   constructor(shop, account) {
@@ -167,8 +167,9 @@ export class RestoreReview {
           "p",
           {},
           "The shop was off for over an hour without a clean stop. If its server was simply off, ",
-          "nothing is lost, and you can finish this review. If an old copy of the server was put ",
-          "back, ask whoever runs it to restore the latest backup.",
+          "nothing is lost. Record the transfers that arrived meanwhile, and then finish this ",
+          "review. If an old copy of the server was put back, ask whoever runs it to restore the ",
+          "latest backup.",
         ),
       h(
         "p",

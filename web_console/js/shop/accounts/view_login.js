@@ -19,7 +19,7 @@ import {
 } from "./credentials.js";
 import { logIn, register } from "./login.js";
 
-const WRONG_CREDENTIALS = gettext("Incorrect username or password.");
+const WRONG_CREDENTIALS = gettext("Incorrect email address, username or password.");
 const SEVERAL_ACCOUNTS = gettext("Several accounts have this email address. Enter your username.");
 const UNREACHABLE = gettext(
   "The password is wrong, or your account cannot be reached at the moment. Try again later.",

@@ -20,8 +20,8 @@ import { paymentSection } from "./payment_methods.js";
  *
  * @param onchange called when the customer has changed an entry, or the form must be redrawn
  */
-export function checkoutForm({ cart, inventory, session, settings }, quotes, onchange) {
-  const draft = new Draft(session);
+export function checkoutForm({ cart, checkout, inventory, session, settings }, quotes, onchange) {
+  const draft = new Draft(session, checkout);
   const countries = new Countries();
   const earlier = new EarlierAddresses(draft);
   const contact = contactFields(draft);

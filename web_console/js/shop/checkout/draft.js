@@ -11,7 +11,7 @@ export class Draft extends Store {
   #inputs = [];
   #values;
 
-  constructor(session) {
+  constructor(session, checkout) {
     super();
     // An expired session keeps its user, who is about to log in again.
     const currentUser = () => session.user || session.expired;
@@ -19,6 +19,9 @@ export class Draft extends Store {
     this.#values = this.#read() ?? {};
     session.subscribe(() => {
       if (currentUser() !== this.user) this.#switchTo(currentUser());
+    });
+    checkout.subscribe(() => {
+      if (checkout.state === "placed" && !this.isEmpty) this.set("has_ordered", "yes");
     });
   }
 
@@ -55,8 +58,9 @@ export class Draft extends Store {
   }
 
   #switchTo(user) {
-    // When a guest logs in during checkout, carry over the details that they entered.
-    const carried = this.isGuest && user !== null ? this.#values : {};
+    // When a guest logs in during checkout, carry over the details that they entered. Those of an
+    // earlier order may be another person's.
+    const carried = this.isGuest && user !== null && !this.get("has_ordered") ? this.#values : {};
     if (this.isGuest) this.#write({});
     this.user = user;
     this.#replace(this.#read() ?? carried);

@@ -121,7 +121,7 @@ export class GuestOrders extends Store {
 /** Return the text that says what an account may do with an order that it has by its link. */
 export function linkRightsText() {
   return gettext(
-    "An order that is added by its private link is only listed in your account. You cannot cancel it there, and its emails still go to its own address.",
+    "Your account only lists such an order, as its private link shows it. You cannot cancel it there, and its emails still go to its own address.",
   );
 }
 

@@ -104,7 +104,7 @@ export function paymentPanel(order, { settings, cardPayment, timeLeft, ownerButt
           order.staff_entry
             ? gettext("To change this order, contact the shop.")
             : gettext(
-                "To change this order, use the browser or the account with which you placed it.",
+                "To change this order, use the browser or the account with which you placed it, or contact the shop.",
               ),
         ),
     ],
