@@ -17,6 +17,8 @@ NEVER_LOGGED = {"StaffEntry.account", "StaffEntry.returned_sold"}
 OLDER_TABLES = {"epoch"}
 """The older tables that the random logs leave empty."""
 
+UNRELEASED_TABLES = {"kept_orders"}
+
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.name.partition(".")[0])
 def test_every_log_gives_its_recorded_digests(path: Path) -> None:
@@ -48,7 +50,7 @@ def test_latest_logs_use_every_addition() -> None:
     logs = read(recording.random_logs_path(versions.OLDEST_SERVED))
     additions = set().union(*[coverage.list_additions(log.header.kind) for log in logs])
     used = set().union(*map(coverage.list_uses, logs))
-    assert additions - used == NEVER_LOGGED | OLDER_TABLES
+    assert additions - used == NEVER_LOGGED | OLDER_TABLES | UNRELEASED_TABLES
 
 
 @pytest.mark.standard

@@ -2,8 +2,8 @@
 
 ``held_jobs.py JOBS PYTHON TWISTD ...`` runs ``TWISTD ...`` in the current folder. The
 migration of orders waits for the file ``may-migrate``, and creates ``migrated`` when
-every shard is done. If ``JOBS`` is ``migration,holds``, stored exchanges also get no
-event about their holds.
+every shard is done. The orders that 0.14.0 gave away wait for ``may-settle``. If
+``JOBS`` is ``migration,holds``, stored exchanges also get no event about their holds.
 
 This is a script, and not a patch for ``python -c``, so that a fork server can run it.
 """
@@ -13,6 +13,7 @@ import sys
 from pathlib import Path
 
 from cartnet.shop.customers import migration_job
+from cartnet.shop.kept_orders import settlement_job
 from cartnet.shop.withdrawals import holds_job
 
 
@@ -33,9 +34,19 @@ def hold_migration(folder: Path) -> None:
     migration_job.PAUSE_SECONDS["waiting"] = 0.2
 
 
+def hold_settlement(folder: Path) -> None:
+    serve = settlement_job.SettlementJob.serve
+
+    async def serve_once_allowed(job, shard):
+        return (folder / "may-settle").exists() and await serve(job, shard)
+
+    settlement_job.SettlementJob.serve = serve_once_allowed
+
+
 def main() -> None:
     _, jobs, _, *sys.argv = sys.argv
     hold_migration(Path.cwd())
+    hold_settlement(Path.cwd())
     if "holds" in jobs.split(","):
         holds_job.PASS_SECONDS = 86_400
     runpy.run_path(sys.argv[0], run_name="__main__")

@@ -184,6 +184,32 @@ def test_stored_withdrawals_and_exchanges_become_holds(tmp_path: Path) -> None:
         )
 
 
+@pytest.mark.parametrize("engine", ["replicas", "postgresql"])
+def test_an_order_that_was_given_away_returns_to_a_guest(
+    engine: str, tmp_path: Path, request: pytest.FixtureRequest
+) -> None:
+    """The account that kept it has no email address."""
+    extract("shop-0.14.0", tmp_path / "stored")
+    server = request.getfixturevalue("server") if engine == "postgresql" else None
+    with shop_in(tmp_path / "shop", "0.14.0", server) as shop:
+        record = install(shop, tmp_path / "stored" / engine)
+        shop.start()
+        shop.migrate_orders()
+        read = partial(
+            record.call, shop, KEEPER, "get_order", order=record.orders["kept"]
+        )
+        before = read()
+
+        (shop.cluster.folder / "may-settle").touch()
+
+        eventually(lambda: read().get("by_link"), "the order is settled")
+        assert read()["access_key"] == before["access_key"]
+        record.call(shop, "operator", "delete_account", user=KEEPER)
+        left = record.call(shop, "operator", "get_order", order=before["id"])
+        assert left["contact"] == before["contact"]
+        shop.cluster.stop()
+
+
 def test_replica_files_keep_their_rows(
     release: str, stored: Path, tmp_path: Path
 ) -> None:
