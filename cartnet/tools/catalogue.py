@@ -195,7 +195,7 @@ def _raise_errors(report: Report) -> None:
         columns = notice.options.get("columns")
         if (
             notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"}
-            or notice.options.keys() & {"add_again", "same_delivery"}
+            or notice.options.keys() & {"add_again", "same_delivery", "signed_stock"}
             or ("prices" in notice.options and not notice.warning)
             or notice.options.get("omit_zero_prices") == "false"
             or notice.text.startswith(SIMILAR_ID.text)

@@ -483,33 +483,45 @@ def test_a_delivery_that_would_not_fit_into_a_request_is_refused(shop) -> None:
     assert shop.stocks == {"tea": 5, "mug": 2}
 
 
-@pytest.mark.parametrize(
-    ("choice", "stock"), [(None, (12, 0)), ("set", (12, 0)), ("add", (17, 1))]
-)
-def test_a_signed_stock_is_set_unless_chosen_otherwise(shop, choice, stock) -> None:
-    report = shop.import_text("SKU,Stock\ntea,+12\nmug,-1\n", signed_stock=choice)
+def refuse(shop, text, **options):
+    """Import a file, check that nothing has changed, and return the report."""
+    before = shop.items
+    report = shop.try_import(text, **options)
+    assert (report.errors_count, shop.items) == (1, before)
+    return report
+
+
+@pytest.mark.parametrize(("choice", "stock"), [("set", (12, 0)), ("add", (17, 1))])
+def test_a_signed_stock_needs_an_answer(shop, choice, stock) -> None:
+    text = "SKU,Stock\ntea,+12\nmug,-1\n"
+    assert f"signed_stock={choice}" in refuse(shop, text).errors[0].reason
+
+    shop.import_text(text, signed_stock=choice)
+
     assert (shop.stocks["tea"], shop.stocks["mug"]) == stock
-    assert ("signed_stock" in answers(report)) == (choice is None)
 
 
 @pytest.mark.parametrize("title", ["Menge", "Qty.", "Quantity [pcs]", "จำนวน"])
-def test_a_quantity_replaces_the_stock_with_a_warning(shop, title) -> None:
-    report = shop.import_text(f"SKU,{title}\ntea,12\nmug,2\n")
-    assert "the shop's count of 1 item: tea (12 instead of 5)" in texts(report)
-    assert (offered_columns(report), shop.stocks["tea"]) == ([title], 12)
+def test_a_quantity_replaces_the_stock_only_if_that_is_chosen(shop, title) -> None:
+    text = f"SKU,Price,{title}\ntea,4.10,12\n"
+    report = refuse(shop, text, skip_bad_rows=True)
+    assert offered_columns(report) == [title]
+    assert f"(columns stock={title})" in report.errors[0].reason
+
+    shop.import_text(text, f"stock={title}")
+
+    assert (shop.stocks["tea"], shop.items["tea"].price) == (12, 410)
 
 
-def test_a_delivery_of_untracked_items_is_offered_before_it_sets_prices(shop) -> None:
+@pytest.mark.parametrize("row", ["tea,5", "mug,12"], ids=["equal", "untracked"])
+def test_a_quantity_that_would_change_no_stock_may_be_a_delivery(shop, row) -> None:
     shop.ask("change_item", shop.operator, item="mug", track_stock=False)
-    report = shop.import_text("SKU,Price,Menge\nmug,1.10,12\n")
-    assert offered_columns(report) == ["Menge"]
-    assert "The file's names and prices apply to 1 item: mug" in texts(report)
+    assert offered_columns(refuse(shop, f"SKU,Menge\n{row}\n")) == ["Menge"]
 
 
-@pytest.mark.parametrize("cells", ["TEA 250G,", "Tea,1.10"])
-def test_a_quantity_that_equals_the_stock_may_be_a_delivery(shop, cells) -> None:
-    report = shop.import_text(f"SKU,Name,Price,Menge\ntea,{cells},5\n")
-    assert offered_columns(report) == ["Menge"]
+def test_ignoring_one_column_does_not_answer_for_the_stock(shop) -> None:
+    text = "SKU,Qty,Delivered\ntea,12,10\n"
+    assert offered_columns(refuse(shop, text, columns={"add_stock": ""})) == ["Qty"]
 
 
 @pytest.mark.parametrize(
@@ -521,7 +533,7 @@ def test_a_quantity_that_equals_the_stock_may_be_a_delivery(shop, cells) -> None
 )
 def test_delivered_units_never_become_the_stock(shop, title) -> None:
     text = f"SKU,Name,{title}\ntea,Tea,12\n"
-    assert (offered_columns(shop.import_text(text)), shop.stocks["tea"]) == ([title], 5)
+    assert (offered_columns(refuse(shop, text)), shop.stocks["tea"]) == ([title], 5)
     assert offered_columns(shop.import_text(text, f"add_stock={title}")) == []
     assert shop.stocks["tea"] == 17
 
@@ -535,7 +547,7 @@ def test_a_quantity_beside_the_stock_may_be_a_delivery(shop, titles) -> None:
 
 
 def test_a_delivery_is_offered_although_the_stock_is_kept(shop) -> None:
-    report = shop.import_text("SKU,Price,Menge\ntea,1.10,12\n", "stock=")
+    report = refuse(shop, "SKU,Price,Menge\ntea,1.10,12\n", columns={"stock": ""})
     assert offered_columns(report) == ["Menge"]
 
 
@@ -548,7 +560,7 @@ def test_a_delivery_is_offered_although_the_stock_is_kept(shop) -> None:
     ],
 )
 def test_other_titles_of_quantities_are_offered(shop, title) -> None:
-    report = shop.import_text(f"SKU,Price,{title}\ntea,1.10,12\n")
+    report = refuse(shop, f"SKU,Price,{title}\ntea,1.10,12\n")
     assert (offered_columns(report), shop.stocks["tea"]) == ([title], 5)
 
 
@@ -565,10 +577,9 @@ def test_a_delivery_is_offered_before_its_repeats_are_skipped(shop, title) -> No
     text = f"SKU,Name,Price,{title}\ntea,Tea,1,5\npot,Pot,7,1\ntea,Tea,2,3\n"
     report = shop.try_import(text, dry_run=True, prices="whole")
     assert offered_columns(report) == [title]
-    assert "even the first" in texts(report)
 
 
-@pytest.mark.parametrize("rows", ["pot,Pot,7.00,5\npot,Pot,7.00,3", "tea,Tea,4.00,x"])
+@pytest.mark.parametrize("rows", ["pot,Pot,7.00,5\npot,Pot,7.00,3", "pot,Pot,4.00,x"])
 def test_other_errors_are_no_sign_of_a_delivery(shop, rows) -> None:
     report = shop.try_import(f"SKU,Name,Price,Qty\n{rows}\n", dry_run=True)
     assert (report.errors_count, offered_columns(report)) == (1, [])
@@ -584,12 +595,12 @@ def test_other_errors_are_no_sign_of_a_delivery(shop, rows) -> None:
     ],
 )
 def test_each_column_is_offered_and_the_likelier_first(shop, first, second) -> None:
-    report = shop.import_text(f"SKU,Name,{second},{first}\ntea,Tea,12,10\n")
+    report = refuse(shop, f"SKU,Name,{second},{first}\ntea,Tea,12,10\n")
     assert offered_columns(report) == [first, second]
 
 
 def test_delivered_units_are_offered_before_ordered_ones(shop) -> None:
-    report = shop.import_text("SKU,Menge,Geliefert\ntea,12,10\n")
+    report = refuse(shop, "SKU,Menge,Geliefert\ntea,12,10\n")
     assert offered_columns(report) == ["Geliefert", "Menge"]
 
 
@@ -597,8 +608,7 @@ def test_delivered_units_are_offered_before_ordered_ones(shop) -> None:
     ("text", "options"),
     [
         ("SKU,Stock\ntea,12\n", {}),
-        ("SKU,Qty\ntea,5\n", {}),
-        ("SKU,Qty\nmug,12\n", {}),
+        ("SKU,Name,Price,Stock\npot,Pot,7.00,+12\n", {}),
         ("SKU,Name,Price,Qty,Delivered\npot,Pot,7.00,12,12\n", {}),
         ("SKU,Qty\ntea,12\n", {"columns": "stock=Qty"}),
         ("SKU,Qty\ntea,+12\n", {"signed_stock": "set"}),
@@ -637,7 +647,6 @@ def test_a_workbook_may_show_the_sign_by_its_format(
     path.write_bytes(save(Page([["SKU", "Stock"], ["tea", Cell(12, unit)]])))
     with path.open("rb") as file:
         preview = shop.try_import(file, dry_run=True)
-    assert preview.items[0].stock == 12
     assert ("signed_stock" in answers(preview)) == (unit == "signed")
 
     with path.open("rb") as file:

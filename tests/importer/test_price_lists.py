@@ -374,3 +374,18 @@ def test_chosen_prices_for_a_measure_get_a_warning(title, count):
 def test_number_in_a_column_of_text(field):
     data = workbook({"List": [["Name", "Price", field], ["Mug", 1.5, 12]]})
     assert [getattr(each, field) for each in changes(data)] == ["12"]
+
+
+@pytest.mark.parametrize(
+    ("titles", "cells"),
+    [
+        ("SKU,Sale price,Date sale price starts", "59.00,{}"),
+        ("id,sale_price,sale_price_effective_date", "59.00,{}"),
+        ("id,price,sale_price,sale_price_effective_date", "80.00,59.00,{}"),
+    ],
+)
+def test_a_sale_whose_dates_are_not_read_is_refused(titles, cells):
+    error = parse(f"{titles}\nLAMP,{cells.format('2040-11-23')}\n").file_error
+
+    assert (error.row, error.column) == (2, titles.rpartition(",")[2])
+    assert parse(f"{titles}\nLAMP,{cells.format('')}\n").file_error is None

@@ -61,8 +61,8 @@ class ImportOptions:
     :ivar ignore_tax: whether to ignore the file's tax rates and classes.
     :ivar update_options: whether products that are already in the shop get the
         options and variants that new ones would.
-    :ivar signed_stock: whether a stock such as +12 is added or set. With None, it is
-        set, and the report asks.
+    :ivar signed_stock: whether a stock such as +12 is added or set. With None, the
+        import asks, unless the item is new.
     :ivar add_again: the report's value for adding a recent delivery once more, or 0.
     :ivar same_delivery: the report's id of the recent delivery that the file repeats
         or corrects, if any.

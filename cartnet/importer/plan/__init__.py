@@ -17,6 +17,7 @@ Read in this order::
     regrouped_rows.py   warns of items that enter or leave a group with a sale or code
     price_changes.py    uses the shop's prices to find a price column that was misread
     delivery.py         plans the units that a file adds to the stock
+    stock_questions.py  asks whether a list's quantities are a delivery
     damage.py           recognises the SKUs and values that a spreadsheet has damaged
     findings.py         collects the rows that each warning lists
     home_rates.py       finds the tax class that a file's tax rate stands for

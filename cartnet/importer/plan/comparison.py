@@ -35,6 +35,7 @@ from cartnet.importer.plan.price_changes import PriceChanges
 from cartnet.importer.plan.regrouped_rows import RegroupedRows
 from cartnet.importer.plan.removed_items import RemovedItems
 from cartnet.importer.plan.report import Outcome
+from cartnet.importer.plan.stock_questions import StockQuestions
 from cartnet.importer.plan.variant_order import number_variants
 from cartnet.importer.products.errors import TOO_MANY_ITEMS
 from cartnet.importer.products.item_table import InvalidItem
@@ -160,6 +161,7 @@ class Comparison:
     ) -> None:
         self.old_cells = OldCells(parsed, scratch)
         self.delivery = Delivery(parsed)
+        self.stock_questions = StockQuestions(parsed)
         self._drops_old_cells = shop_id is not None
         self.prices = PriceChanges(parsed, decimals)
         self.wrongly_removed: tuple[str, str] | None = None
@@ -342,14 +344,14 @@ class Comparison:
             self._compared += 1
             old = existing.get(item.item)
             self._survey.add_row(item.item, old)
+            if old is not None:
+                self.stock_questions.add_existing(row)
             if isinstance(item, RetiredItem):
                 if old is not None and not (old.hidden or self.replaces):
                     self._source.findings.add(RETIRED, row, item.item)
                     self._record(row, item.item, old, changed_fields(old, item))
                 continue
             if isinstance(item, InvalidItem):
-                if old is not None:
-                    self.delivery.warn_of_repeat(row)
                 if old is not None and self.replaces:
                     # List the item without changes, so that the replacement does not
                     # remove it.
@@ -376,8 +378,6 @@ class Comparison:
                 changes = self._find_changes(row, old, item)
             else:
                 changes = changed_fields(old, StagedItem(item.item, stock=item.stock))
-            if old is not None:
-                self.delivery.warn_of_unread_delivery(row, old, item, changes)
             units = self.delivery.quantity_of(row)
             if old is None and units is not None:
                 changes.setdefault("stock", 0)

@@ -10,14 +10,6 @@ A delivery note has the supplier's names and prices, so they apply only to new p
   note too. Its numbers without a sign still replace the stock.
 - The names and prices of cartnet's own export always apply. Those of another platform's
   export apply unless it fills ``add_stock``.
-
-A list's column such as ``Quantity``, ``Qty`` or ``Menge`` is read as the stock, with a
-warning if the file changes an existing product's name or price, or a stock that is
-tracked, or if it has conflicting rows for that product. Beside a column such as
-``Stock`` it is ignored, and so is any column such as ``Delivered``, ``Liefermenge``,
-``Qty ordered`` or ``Pcs``. That gives a warning if the shop has any of the file's
-products. After either warning, the import page asks whether the column is a delivery.
-To add its units with the command, pass an option such as ``--columns add_stock=Menge``.
 """
 
 from collections import defaultdict
@@ -29,15 +21,8 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.limits import IMPORT_PART_BYTES_MAX, IMPORT_SHOWN_ITEMS_MAX, STOCK_MAX
-from cartnet.importer.fields.columns.column_names import (
-    is_delivery_title,
-    is_quantity_title,
-    may_name_delivery,
-    rank_as_delivery,
-)
 from cartnet.importer.fields.notices import Notice, Remark, abbreviate
 from cartnet.importer.fields.product_rows import Note
-from cartnet.importer.fields.tables import Table
 from cartnet.importer.plan.changes import changed_fields
 from cartnet.importer.plan.findings import Findings
 from cartnet.importer.plan.report import Outcome
@@ -60,25 +45,6 @@ _DETAILS_IGNORED: Final = Note(
     "The file is a delivery, so its names, prices and other details apply only to new"
     " products. To change existing ones, import it again without its column of"
     " quantities. The shop's details are kept for {items}",
-    is_warning=True,
-)
-_READ_AS_STOCK: Final = Note(
-    "The file's quantities may be a delivery, but were read as the stock. They replace"
-    " the shop's count of {items}",
-    is_warning=True,
-)
-_READ_AS_LIST: Final = Note(
-    "The file's quantities may be a delivery, but were read as the stock. The file's"
-    " names and prices apply to {items}",
-    is_warning=True,
-)
-_NOT_READ: Final = Note(
-    "The file may have a column of delivered units, which was ignored. Nothing is"
-    " added, and the file's names and prices apply to {items}",
-    is_warning=True,
-)
-_REPEATED: Final = Note(
-    "The file's quantities may be a delivery, which would add up the rows of {items}",
     is_warning=True,
 )
 _SPLIT: Final = Note(
@@ -148,35 +114,6 @@ class _Line(NamedTuple):
         return min(max(self.outcome.stock + self.units, 0), STOCK_MAX)
 
 
-class _DoubtfulColumn(NamedTuple):
-    """A column that may hold a delivery.
-
-    :ivar is_stock: whether it is read as the stock. Otherwise it is ignored.
-    """
-
-    title: str
-    is_stock: bool = False
-
-
-def _find_doubtful_columns(table: Table) -> list[_DoubtfulColumn]:
-    """Return a sheet's columns that may hold a delivery, with the likeliest first."""
-    header, options = table.header, table.options
-    if header.source or "add_stock" in (*header.positions, *options.columns):
-        return []
-    stock = header.title_of("stock")
-    is_chosen = "stock" in options.columns or options.signed_stock == "set"
-    columns = [
-        _DoubtfulColumn(title)
-        for title in header.left_out
-        # A row with the prices of several variants cannot add to their stock.
-        if is_delivery_title(title)
-        or (may_name_delivery(title) and not header.variants)
-    ]
-    if is_quantity_title(stock) and not is_chosen:
-        columns.insert(0, _DoubtfulColumn(stock, is_stock=True))
-    return sorted(columns, key=lambda each: rank_as_delivery(each.title))
-
-
 class Additions(NamedTuple):
     """The arguments of ``add_delivery``, and their effect on the report's counts.
 
@@ -196,7 +133,6 @@ class Delivery:
     def __init__(self, parsed: ParsedFile) -> None:
         self.findings = Findings(parsed)
         self._parsed = parsed
-        self._doubtful_columns = list(map(_find_doubtful_columns, parsed.tables))
         self._lines: dict[str, _Line] = {}
         self._zeros: list[_Line] = []
         self._encoded_bytes = 0
@@ -237,34 +173,6 @@ class Delivery:
         if changed_fields(old, item).keys() - {"stock"}:
             self.findings.add(_DETAILS_IGNORED, row)
         return False
-
-    def warn_of_unread_delivery(
-        self, row: int, old: DescribedItem, item: StagedItem, changes: Mapping[str, Any]
-    ) -> None:
-        """Warn if a column that may hold a delivery is not added to the stock.
-
-        The import page turns this warning into a question.
-        """
-        for title, is_stock in self._doubtful_columns[self._parsed.sheet_index(row)]:
-            if not is_stock:
-                self._offer(_NOT_READ, row, title)
-            elif old.track_stock and changes.keys() & {"stock", "track_stock"}:
-                units = changes.get("stock", "unlimited")
-                detail = f"{units} instead of {old.stock}"
-                self._offer(_READ_AS_STOCK, row, title, detail)
-            elif item.stock is not None and changes.keys() & {"name", "price"}:
-                # The item is untracked, or the delivery happens to equal its stock.
-                self._offer(_READ_AS_LIST, row, title)
-
-    def warn_of_repeat(self, row: int) -> None:
-        """Offer a delivery if an existing item's row is invalid for being repeated."""
-        if self._parsed.repeated.get(str(row)):
-            for title, _ in self._doubtful_columns[self._parsed.sheet_index(row)]:
-                self._offer(_REPEATED, row, title)
-
-    def _offer(self, note: Note, row: int, title: str, detail: str = "") -> None:
-        option = "columns", f"add_stock={title}"
-        self.findings.add(note._replace(option=option), row, detail)
 
     def quantity_of(self, row: int) -> int | None:
         """Return the number of units that a row adds, if it has one."""

@@ -310,7 +310,8 @@ class ImportPlan:
             bad_rows = bad_rows.joined(self._comparison.errors)
         obstacle = self._obstacle_to_skipping() if bad_rows.count else None
         errors, skipped = bad_rows, Sample[Remark]()
-        question = self._unit_question()
+        # A delivery's prices do not count, so the question about their unit comes last.
+        question = self._stock_question() or self._unit_question()
         if (missing := self._missing_columns() or question) is not None:
             errors = Sample[Remark]()
             errors.add(0, missing[0])
@@ -375,6 +376,9 @@ class ImportPlan:
             bad_rows_count=skipped.count,
             preview=self._preview or msgspec.UNSET,
         )
+
+    def _stock_question(self) -> tuple[Remark, list[Notice]] | None:
+        return self._comparison.stock_questions.first() if self._has_compared else None
 
     def _unit_question(self) -> tuple[Remark, list[Notice]] | None:
         """Return an error and its answers, if nothing shows the unit of some prices."""

@@ -18,6 +18,7 @@ from cartnet.importer.products.item_table import ItemTable
 from cartnet.importer.products.prices.reader import UnitQuestion
 from cartnet.importer.products.scratch import DiskMap
 from cartnet.importer.products.values.addresses import LostAddresses
+from cartnet.importer.products.values.stock import PLUS_SIGN
 from cartnet.importer.rows.sheets import IMPORT_ROWS_MAX
 from cartnet.importer.rows.text import quoted, shorten
 
@@ -63,7 +64,8 @@ class ParsedFile:
     :ivar has_column_of_additions: whether such a row is in a sheet with the column
         ``add_stock``. In a file that is no export, even an empty column counts.
     :ivar additions: the units that each row adds to its item's stock, by position.
-    :ivar repeated: the positions of the rows whose id an invalid later row repeats.
+    :ivar plus_signs: the positions of the rows with a stock such as +12, unless the
+        user has said what that means.
     :ivar edits: the edits in each row that has a valid digest, by position.
     :ivar exporters: the hash of the shop that each of those digests names, if any.
     :ivar dated_terms: the amounts and dates of each sale that has a start, by position.
@@ -84,7 +86,7 @@ class ParsedFile:
         self.table = table
         self.edits = DiskMap[Edits](scratch, "edits")
         self.additions = DiskMap[int](scratch, "additions")
-        self.repeated = DiskMap[bool](scratch, "repeated_rows")
+        self.plus_signs = DiskMap[bool](scratch, "plus_signs")
         self.exporters = DiskMap[str](scratch, "exporters")
         self.dated_terms = DiskMap[str](scratch, "dated_terms")
         # An export's tax cells such as 0.15, which may mean 0.15 % or 15 %.
@@ -187,6 +189,9 @@ class ParsedFile:
 
         :param name: the text to list the row by, if it produced no item.
         """
+        if note == PLUS_SIGN:
+            self.plus_signs[str(position)] = True
+            return
         if note not in self._notes and len(self._notes) < _NOTES_MAX:
             self._notes[note] = Sample()
         if note in self._notes:

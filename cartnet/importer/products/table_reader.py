@@ -23,7 +23,7 @@ from cartnet.importer.fields.columns.matrices import explain_matrix
 from cartnet.importer.fields.columns.titles import is_number
 from cartnet.importer.fields.columns.unknown_columns import UnknownColumns
 from cartnet.importer.fields.context import Context
-from cartnet.importer.fields.notices import Notice
+from cartnet.importer.fields.notices import Notice, Remark
 from cartnet.importer.fields.product_rows import Note, ProductRow, cell_text, parse_rows
 from cartnet.importer.products.choices import read_choices
 from cartnet.importer.products.completion import ItemRow, RowCompleter
@@ -115,6 +115,12 @@ _ABOVE_HEADER: Final = Note(
     is_warning=True,
 )
 
+_LOST_DATE: Final = (
+    "this date cannot be read, so the sale would begin at once and never end: use the"
+    " columns SKU, Regular price, Sale price, Date sale price starts and Date sale"
+    " price ends, or delete the dates"
+)
+
 
 class TableReader:
     """Reads one of a file's tables in short steps.
@@ -195,6 +201,8 @@ class TableReader:
         parsed = self._parsed
         if not parsed.file_error and (error := self._prices.currencies.file_error()):
             parsed.file_error = msgspec.structs.replace(error, sheet=self._sheet_name)
+        if not parsed.file_error and (lost := self._unknown_columns.lost_date):
+            parsed.file_error = Remark(*lost, _LOST_DATE, self._sheet_name)
         parsed.other_readings[self._index] += self._prices.amounts.other_readings()
         if question := self._prices.unit_question:
             parsed.unit_questions[self._index] = question
@@ -446,7 +454,6 @@ class TableReader:
                 reason += ", so both rows are skipped"
             parsed.add_error(position, "item", reason)
             parsed.has_repeated_ids = True
-            parsed.repeated[str(first)] = True
             if first < parsed.position(self._index, 0):
                 parsed.add_note(_REPEATED_SHEET, first)
                 parsed.contradicted[self._index].add(parsed.sheet_index(first))

@@ -197,7 +197,7 @@ def add_parser(commands: Subparsers) -> None:
         "--signed-stock",
         choices=("add", "set"),
         help="whether a stock such as +12 or -3 is added to the present stock, or"
-        " replaces it [default: set]",
+        " replaces it. Without this, +12 is refused for a product that you have",
     )
     repeated = parser.add_mutually_exclusive_group()
     repeated.add_argument(

@@ -236,7 +236,8 @@ FILE_ROUTES: Final = (
             "signed_stock": {
                 "enum": ["add", "set"],
                 "description": "whether a stock such as `+12` or `-3` is added to the"
-                " present stock, or replaces it, which is the default",
+                " present stock, or replaces it. Without this, `+12` is an error for an"
+                " item that the shop has",
             },
             "add_again": {
                 "type": "integer",

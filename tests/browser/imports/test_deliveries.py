@@ -98,7 +98,6 @@ def test_the_page_asks_about_a_delivery_that_repeats_a_sku(browsers, shop):
     page = open_page(browsers, shop, "import", width=390)
     choose(page, f"SKU;Name;Price;Anzahl\n{rows}")
     expect(page.get_by_text("rows with the same SKU are added up")).to_be_visible()
-    expect(page.get_by_role("button", name="Skip both rows")).to_be_visible()
 
     click(page, "Add to the stock")
     click(page, "Import 2 items")

@@ -12,7 +12,7 @@ from cartnet.importer.fields.cells.flags import yes_or_no
 from cartnet.importer.fields.cells.money import parse_number
 from cartnet.importer.fields.cells.price_remarks import marks_minimum, split_remarks
 from cartnet.importer.fields.columns.column_names import (
-    is_quantity_title,
+    classify_quantity,
     normalise_title,
 )
 from cartnet.importer.fields.columns.headers import Header
@@ -160,7 +160,7 @@ class ColumnContents:
         at = self._header.positions.get("stock", [-1])[0]
         if "stock" in self._named or at not in self._columns:
             return
-        if is_quantity_title(self._title(at)):
+        if classify_quantity(self._title(at)):
             row, cell = next(iter(self._columns[at].texts.items()))
             text = (
                 f"The stock was read from {self._label(at)}, such as {quoted(cell)} in"

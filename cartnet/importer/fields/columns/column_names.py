@@ -7,6 +7,7 @@ could fill the same role, the one whose title is listed first wins.
 import re
 import unicodedata
 from collections.abc import Container
+from enum import IntEnum, auto
 from functools import lru_cache
 from typing import Final, Literal, get_args
 
@@ -90,7 +91,7 @@ wrong, as with a file from another region, choose another ``encoding``.
     have a time, as in ``2030-06-01T08:00``, which is in UTC if it ends in ``Z``.
 :column stock: A number, which is rounded down. ``10+`` counts as 10. ``yes``,
     ``in stock`` and ``Unlimited`` mean untracked stock, and ``no`` and ``out of stock``
-    mean 0. ``+12`` sets the stock to 12, unless you choose to add signed numbers.
+    mean 0. For ``+12``, choose with ``signed_stock`` whether to add it or to set it.
 :column add_stock: A whole number of units to add to the stock, or to take away if it is
     negative. Rows with the same SKU add up. The file's other cells then apply only to
     new products, except in cartnet's own export. Nothing is added to pre-orders and
@@ -351,13 +352,10 @@ _DELIVERED: Final = re.compile(
 )
 """Matches a word for delivered goods in a normalised title."""
 
-_QUANTITY_TITLES: Final = (
-    "quantity|qty|menge|anzahl|stuck|stuckzahl|quantite|qte|cantidad|quantita"
-    "|quantidade|aantal|antal|ilosc|mnozstvi|количество|miktar|数量|จำนวน"
-)
-
 _QUANTITY_WORD: Final = re.compile(
-    rf"\b({_QUANTITY_TITLES}|bestellmenge|anz|stk|pcs|pieces|units|q ta|кол во)\b"
+    r"\b(quantity|qty|menge|anzahl|stuck|stuckzahl|quantite|qte|cantidad|quantita"
+    r"|quantidade|aantal|antal|ilosc|mnozstvi|количество|miktar|数量|จ านวน"
+    r"|bestellmenge|anz|stk|pcs|pieces|units|q ta|кол во)\b"
 )
 _SENT_WORD: Final = re.compile(
     rf"{_DELIVERED.pattern}|\b(delivery|ship|sent|dispatched|liefer|gel)\b"
@@ -413,7 +411,8 @@ def role_of(title: str) -> tuple[str, int] | None:
     joined = normalise_title(_HYPHENATION.sub("", title))
     for name in (whole, bare, joined, *(_CURRENCY.sub("", n) for n in (whole, bare))):
         if name in _ROLES:
-            is_delivery = _ROLES[name][0] == "stock" and is_delivery_title(title)
+            is_stock = _ROLES[name][0] == "stock"
+            is_delivery = is_stock and classify_quantity(title) is Quantity.DELIVERED
             return None if is_delivery else _ROLES[name]
     for name in (_ANY_CURRENCY.sub("", whole), _ANY_CURRENCY.sub("", bare)):
         if name in _ROLES and _ROLES[name][0] == "price" and currency_in(title):
@@ -428,40 +427,35 @@ def role_of(title: str) -> tuple[str, int] | None:
     return ("stock", 99) if whole.startswith("current quantity ") else None
 
 
-def is_delivery_title(title: str) -> bool:
-    """Return whether a title names delivered units, as "Qty (received)" does."""
-    for name in normalise_title(title), _normalise_without_brackets(title):
+class Quantity(IntEnum):
+    """The kinds of title that a delivery note may give its units, likeliest first."""
+
+    DELIVERED = auto()
+    """As in "Qty (received)". Such a column is never the stock."""
+
+    SENT = auto()
+    """As in "Ship qty"."""
+
+    PLAIN = auto()
+    """As in "Qty" or "Pcs", which may also be the stock or the size of a pack."""
+
+    ORDERED = auto()
+
+
+def classify_quantity(title: str) -> Quantity | None:
+    """Return how a title may name a delivery's units. "Pack quantity" does not."""
+    names = normalise_title(title), _normalise_without_brackets(title)
+    for name in names:
         rest = " ".join(_DELIVERED.sub("", name).split())
         role, _ = _ROLES.get(rest, ("", 0))
         if rest != name and (rest in ("", "units") or role == "stock"):
-            return True
-    return False
-
-
-def is_quantity_title(title: str) -> bool:
-    """Return whether a column's title is a plain word for quantity, such as "Qty".
-
-    Such a column may hold the stock, a delivery or the size of a pack.
-    """
-    return role_of(title) in map(role_of, _QUANTITY_TITLES.split("|"))
-
-
-def may_name_delivery(title: str) -> bool:
-    """Return whether a delivery note could give its quantities this title.
-
-    "Qty ordered" and "Pcs" are such titles, but "Pack quantity" is not.
-    """
-    rest, count = _QUANTITY_WORD.subn("", _normalise_without_brackets(title))
-    is_bare = not _ORDERED_WORD.sub("", _SENT_WORD.sub("", rest)).strip()
-    return is_quantity_title(title) or (count > 0 and is_bare)
-
-
-def rank_as_delivery(title: str) -> int:
-    """Return a sort key that puts "Qty sent" before "Qty", and "Qty ordered" last."""
-    name = normalise_title(title)
-    if _SENT_WORD.search(name):
-        return 0
-    return 2 if _ORDERED_WORD.search(name) else 1
+            return Quantity.DELIVERED
+    rest, count = _QUANTITY_WORD.subn("", names[1])
+    if not count or _ORDERED_WORD.sub("", _SENT_WORD.sub("", rest)).strip():
+        return None
+    if _SENT_WORD.search(names[0]):
+        return Quantity.SENT
+    return Quantity.ORDERED if _ORDERED_WORD.search(names[0]) else Quantity.PLAIN
 
 
 def is_newer_id_title(title: str) -> bool:

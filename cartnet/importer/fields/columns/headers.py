@@ -21,10 +21,9 @@ from cartnet.importer.fields.columns.column_names import (
     FIELDS,
     LIST_ROLES,
     Field,
+    classify_quantity,
     extra_field,
-    is_delivery_title,
     is_newer_id_title,
-    may_name_delivery,
     normalise_title,
     role_of,
     spellings,
@@ -131,7 +130,7 @@ class Header:
         Such a file is not refused, so that the import can ask about the other column.
         """
         return self.positions.keys() in ({"sku"}, {"id"}) and any(
-            is_delivery_title(each) or may_name_delivery(each) for each in self.left_out
+            map(classify_quantity, self.left_out)
         )
 
     @property

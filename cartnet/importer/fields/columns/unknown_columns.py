@@ -6,6 +6,7 @@ from typing import Final
 
 from cartnet.importer.fields.cells.currencies import currency_in
 from cartnet.importer.fields.cells.flags import yes_or_no
+from cartnet.importer.fields.columns.column_names import normalise_title
 from cartnet.importer.fields.columns.headers import Header
 from cartnet.importer.fields.columns.title_hints import (
     HARMLESS_TITLE,
@@ -20,6 +21,7 @@ from cartnet.importer.rows.sheets import Row
 from cartnet.importer.rows.text import quoted
 
 _NOTHING: Final = re.compile(r"\W*0*([.,]0+)?\W*|no?|false", re.IGNORECASE)
+_DATE: Final = re.compile(r"\d{1,4}[-./]\d{1,2}[-./]\d{1,4}")
 _TAX_WORDS: Final = frozenset(("taxable", "reduced-rate", "zero-rate"))
 """Cells that reveal WooCommerce's tax columns, whatever their titles are."""
 
@@ -30,6 +32,8 @@ class UnknownColumns:
     It watches the rows for an example cell to quote from each such column.
 
     :param named: the fields whose columns the user has chosen.
+    :ivar lost_date: the row and the title of an ignored date of a sale whose price is
+        read. That price would otherwise apply at once, and for good.
     """
 
     def __init__(
@@ -45,6 +49,15 @@ class UnknownColumns:
         may_lose_tax = (is_list or header.source == "WooCommerce") and not ignore_tax
         self._tax_candidates = header.unknown if may_lose_tax else {}
         self._tax_example = ""
+        self.lost_date: tuple[int, str] | None = None
+        price_title = normalise_title(header.title_of("price"))
+        has_sales = header.has_sales or SALE_TITLE.search(price_title)
+        self._sale_columns = [
+            position
+            for position, name in header.unknown.items()
+            if has_sales and SALE_TITLE.search(name)
+            if "price" not in named and "sale_price" not in named
+        ]
         lacks_stock = is_list and not (
             header.positions.keys() & {"stock", "add_stock"} or "stock" in named
         )
@@ -75,6 +88,12 @@ class UnknownColumns:
         subtitles = self._header.subtitles
         if not any(row) or (subtitles and tuple(row) == subtitles):
             return
+        for position in () if self.lost_date else self._sale_columns:
+            if _DATE.match(_text(row, position)):
+                self.lost_date = self.lost_date or (
+                    number,
+                    self._header.titles[position],
+                )
         for position, name in self._tax_candidates.items():
             # WooCommerce puts the tax class right after the tax status.
             is_class = position - 1 in self._header.positions.get("taxable", ())

@@ -55,11 +55,8 @@ _COUNT: Final = re.compile(r"\s*[0.,]*[1-9]")
 _ZERO: Final = re.compile(r"0(?:[.,]0+)?")
 _EXACT: Final = re.compile(r"[+−-]? ?[0-9][0-9.,\s'’]*")
 _AMBIGUOUS: Final = re.compile(r"[+−-]? ?[0-9]{1,3}[.,][0-9]{3}")
-_PLUS: Final = Note(
-    'A stock such as "+12" was read as a stock of 12, and not as 12 more units',
-    is_warning=True,
-    option=("signed_stock", "add"),
-)
+PLUS_SIGN: Final = Note("+")
+"""Marks a row whose stock, such as +12, may be meant as an addition."""
 
 _HINT: Final = "correct the cell, or ignore the stock column"
 _WORD_SEPARATORS: Final = re.compile(r"[\s_-]+")
@@ -153,7 +150,7 @@ def take_addition(item: ItemRow, context: Context, *, has_counts: bool) -> int |
     stock = (item.parents[0] if is_shared else row).text("stock").strip()
     is_change = _SIGNED.match(stock) or (_ZERO.fullmatch(stock) and not has_counts)
     if choice is None and stock.startswith("+"):
-        row.notes.append(_PLUS)
+        row.notes.append(PLUS_SIGN)
     elif choice == "add" and is_change:
         if is_shared or "location stock" in row.lists or row.text("add_stock"):
             reason = "enter the units of each variant in a column titled Add stock"

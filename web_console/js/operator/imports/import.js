@@ -22,7 +22,6 @@ import {
   badRowList,
   changeCounts,
   columnRequest,
-  deliveryTitle,
   errorList,
   findStockQuestion,
   firstItem,
@@ -77,7 +76,6 @@ export class ImportPage {
   title = "Import products";
   #file = null;
   #options = {}; // The options for this import only.
-  #notDeliveries = new Set(); // The titles of the columns that the owner says hold no delivery.
   #layout = new ImportLayout();
   #memory = new ImportMemory();
   #stockInput = null; // The field for the stock of new items, or null if it is not shown.
@@ -183,7 +181,6 @@ export class ImportPage {
   #open(file) {
     this.#file = file;
     this.#options = {};
-    this.#notDeliveries.clear();
     this.zone.element.hidden = false;
     this.#describeFile();
     this.grid.clear();
@@ -207,7 +204,7 @@ export class ImportPage {
     for (const [name, value] of Object.entries(options)) {
       if (name === "columns") this.#layout.confirmPrices();
       else if (name === "delivery") this.#layout.addStockFrom(value);
-      else if (name === "notDelivery") this.#notDeliveries.add(value);
+      else if (name === "notDelivery") this.#layout.notDeliveries.add(value);
       else if (LAYOUT_OPTIONS.includes(name)) this.#layout.answers[name] = value;
       else this.#options[name] = value;
     }
@@ -219,7 +216,6 @@ export class ImportPage {
     this.#memory.forget();
     this.#layout = Object.assign(new ImportLayout(), { preview });
     this.#options = {};
-    this.#notDeliveries.clear();
     this.remembered.replaceChildren();
     this.grid.scroller.focus();
     toast("Your choices for this list were forgotten.");
@@ -294,14 +290,8 @@ export class ImportPage {
     if (request) announce(request);
   }
 
-  /** Return a report without the warnings that the owner has answered. */
-  #withoutAnswered(report) {
-    const notices = report.notices.filter((each) => !this.#notDeliveries.has(deliveryTitle(each)));
-    return { ...report, notices };
-  }
-
   #show(received) {
-    const report = withSheetWarning(this.#withoutAnswered(received), this.#layout.overlookedSheets);
+    const report = withSheetWarning(received, this.#layout.overlookedSheets);
     const { added, changed, removed, errors_count: errorCount } = report;
     const count = added + changed;
     this.#changesNothing = count + removed + errorCount === 0;
@@ -312,12 +302,11 @@ export class ImportPage {
     const counts = changeCounts(report);
     const question = findStockQuestion(report);
     const request = columnRequest(report) ?? unitRequest(report) ?? question?.request;
-    const isRepeated = report.notices.some(({ options = {} }) => options.add_again);
     const summary = request ?? reportSummary(report);
     this.#shownLayout = this.#chosenLayout;
     this.problem.replaceChildren();
     const result = [h("strong", {}, summary), !request && firstItem(report)];
-    if (report.preview) this.grid.show(this.#layout, isRepeated ? [] : rowRemarks(report), result);
+    if (report.preview) this.grid.show(this.#layout, question ? [] : rowRemarks(report), result);
     const preview = (options) => this.#choose(options);
     const focused = document.activeElement?.id;
     const hadFocus = this.report.contains(document.activeElement);
@@ -333,9 +322,7 @@ export class ImportPage {
     setChildren(
       this.report,
       question && stockQuestion(question, preview),
-      errorCount > 0 &&
-        !isRepeated &&
-        (unitQuestion(report, preview) ?? errorList(report, preview)),
+      errorCount > 0 && !question && (unitQuestion(report, preview) ?? errorList(report, preview)),
       badRowList(report),
       importNotices(report, preview),
       h(
@@ -524,7 +511,7 @@ export class ImportPage {
       this.#idempotency.recordFailure(error);
       // A colleague has added the same delivery since the preview.
       const refusal = error.details?.report;
-      if (refusal && findStockQuestion(this.#withoutAnswered(refusal))) return this.#preview();
+      if (refusal && findStockQuestion(refusal)) return this.#preview();
       setChildren(this.problem, errorNotice(error));
       this.importButton.focus({ preventScroll: true });
       this.problem.scrollIntoView({ block: "center" });

@@ -29,6 +29,8 @@ export class ImportLayout {
    * The map is empty until the first choice.
    */
   sheets = new Map();
+  /** The titles of the columns that the owner says hold no delivery. They are not remembered. */
+  notDeliveries = new Set();
   #lastEdit = null;
 
   get hasChoices() {
@@ -217,10 +219,10 @@ export class ImportLayout {
   /** Return the query parameters, as pairs. */
   parameters() {
     const answers = Object.entries(this.answers);
-    if (!this.sheets.size) return answers;
+    if (!this.sheets.size && !this.notDeliveries.size) return answers;
     const names = this.chosenSheets.map(({ name }) => name);
     const perSheet = (parameter, format) => {
-      const values = names.map((name) => format(this.sheets.get(name) ?? { columns: {} }));
+      const values = names.map((name) => format(this.sheets.get(name) ?? { columns: {} }, name));
       const needed = new Set(values).size > 1 ? values : values.slice(0, 1).filter(Boolean);
       return needed.map((value) => [parameter, value]);
     };
@@ -229,11 +231,24 @@ export class ImportLayout {
       ...names.filter((name) => name !== null).map((name) => ["sheet", name]),
       ...perSheet("header_row", ({ headerRow }) => String(headerRow ?? "")),
       ...perSheet("omit_rows", ({ omitRows }) => omitRows ?? ""),
-      ...perSheet("columns", ({ columns }) => formatColumns(columns)),
+      ...perSheet("columns", ({ columns }, name) =>
+        formatColumns({ ...this.#columnsWithoutDelivery(name, columns), ...columns }),
+      ),
       ...this.chosenSheets.flatMap((sheet) =>
         this.corrections(sheet).map((each) => ["correct", formatCorrection(sheet, each)]),
       ),
     ];
+  }
+
+  /** Return the choices of columns that tell the server of a sheet's `notDeliveries`. */
+  #columnsWithoutDelivery(name, chosen) {
+    const { titles, fields } = this.preview.sheets.find((sheet) => sheet.name === name);
+    const columns = {};
+    for (const position of [...this.notDeliveries].map((title) => titles.lastIndexOf(title))) {
+      if (fields[position] === "stock" && chosen.stock !== null) columns.stock = position;
+      else if (position >= 0 && fields[position] !== "add_stock") columns.add_stock = null;
+    }
+    return columns;
   }
 }
 

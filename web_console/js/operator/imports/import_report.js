@@ -59,7 +59,7 @@ const STOCK_QUESTIONS = {
 };
 
 /** Return the title of the column that a notice offers to add to the stock, if it does. */
-export function deliveryTitle({ options = {} }) {
+function deliveryTitle({ options = {} }) {
   return /^add_stock=(.+)/.exec(options.columns ?? "")?.[1];
 }
 
