@@ -117,6 +117,9 @@ EXPECTED_VALUES: Final = Capability(V16)
 LOGIN_BY_ADDRESS: Final = Capability(V16)
 """A shard finds the accounts with an email address, and checks their passwords."""
 
+ALIAS_EMAILS: Final = Capability(V16)
+"""An account's new email address reaches its orders on other shards."""
+
 SETTLED_OWNERS: Final = Capability(V16)
 """A shard finds the orders that release 0.14.0 gave away for their private link."""
 

@@ -33,6 +33,7 @@ READERS_OF_OLD_DATA: Final = {
 REFUSAL_READERS: Final = {
     "cartnet/shop/api/errors.py": "It builds the refusal.",
     "cartnet/shop/checkout/failures.py": "A refusal is no fault of the shop.",
+    "cartnet/shop/customers/deletion.py": "A rule refuses in this way.",
     "cartnet/shop/kept_orders/rules.py": "A rule refuses in this way.",
     "cartnet/tools/operator_client.py": "It does not retry after a refusal.",
     "cartnet/web/files/shop_client.py": "It does not retry after a refusal.",

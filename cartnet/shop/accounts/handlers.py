@@ -7,6 +7,7 @@ from urllib.parse import quote
 from msgspec.structs import asdict, replace
 from twisted.internet.defer import Deferred
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
 from cartnet.config.shop import ShopConfig
@@ -50,7 +51,6 @@ from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.identity import GET_ACCOUNT, WHOAMI, AccountArgs, OwnAccount
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.throttle import RateLimit
-from cartnet.shop.machines import old_rules
 from cartnet.shop.sessions.tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.sessions.users import GUEST_PREFIX, is_guest
 
@@ -336,7 +336,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         args, dispatcher = context.args, self._dispatcher
         command = ChangeAccount(account.username, args.email)
         if args.email:
-            if old_rules.PROVEN_OWNERS.is_available(dispatcher.store.version):
+            if versions.ALIAS_EMAILS.is_available(dispatcher.store.version):
                 require_corrected(account, args.replaced_email, args.by)
             await self._correct_orders(
                 context, account.username, account.email, args.email, args.by

@@ -23,7 +23,6 @@ from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.jobs.base import ShardJob
 from cartnet.shop.kept_orders.calls import OwnerArgs
 from cartnet.shop.kept_orders.old_transfers import SettleOrder
-from cartnet.shop.machines import old_rules
 from cartnet.shop.orders.tables import WAS_GIVEN_BY_LINK, OrderRow
 from cartnet.shop.sessions.users import OPERATOR
 
@@ -83,7 +82,7 @@ def serve(dispatcher: Dispatcher) -> None:
 
 
 def _find_owner(tables: Tables) -> UnsettledOwner:
-    if not old_rules.PROVEN_OWNERS.is_available(group.writers_version(tables)):
+    if not versions.SETTLED_OWNERS.is_available(group.writers_version(tables)):
         return UnsettledOwner(None)
     rows = tables.select(OrderRow, f"{WAS_GIVEN_BY_LINK} ORDER BY username LIMIT 1")
     return UnsettledOwner(rows[0].username if rows else None)
