@@ -125,6 +125,7 @@ def test_a_new_shop_has_nothing_to_finish(tmp_path, options):
         tmp_path / "cluster", ONE_REPLICA_EACH, console=True
     ) as cluster:
         start_all(cluster, *options)
+        cluster.wait_until_upgraded()  # A new group begins at the first format.
         assert_nothing_to_do(cluster)
         assert FINISHED in cluster.admin_command("finish-upgrade")
         cluster.stop()
