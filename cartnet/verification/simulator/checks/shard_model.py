@@ -91,6 +91,12 @@ class ShardModel(LogModel):
             case "delete_account":
                 if not is_refused:
                     self._delete_account(command["username"])
+            case "keep_order":
+                if not is_refused:
+                    owner = command.get("alias") or self._sessions[command["session"]]
+                    self._owners.keep(command["order"], owner)
+            case "settle_order":
+                self._owners.settle(command["order"], command["user"], command["email"])
             case "join_orders":
                 if not is_refused:
                     self._join(command)
