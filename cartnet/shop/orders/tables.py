@@ -9,6 +9,7 @@ from cartnet.base import versions
 from cartnet.replication.objects.layout import Since, stored
 from cartnet.shop.machines.callers import CallerId
 from cartnet.shop.orders.stages import Staged
+from cartnet.shop.sessions.users import GUEST_PREFIX
 
 NOT_INDEXED: Final = (
     "(lookup_revision <= changes + documents"
@@ -80,8 +81,11 @@ IS_OWED_ON_INVOICE: Final = (
 No older release writes these orders, so ``is_settled`` is conclusive for them.
 """
 
-WAS_GIVEN_BY_LINK: Final = "assigned_by = 'link'"
-"""The SQL condition of an index of the orders whose owners may have only their link."""
+WAS_GIVEN_BY_LINK: Final = f"assigned_by = 'link' AND username <> '{GUEST_PREFIX}'"
+"""The SQL condition of an index of the orders whose owners may have only their link.
+
+An erased order has no owner.
+"""
 
 HELD_NUMBER: Final = "(number + 0)"
 """The number by which held orders are paged. Only their own index has this expression,

@@ -72,6 +72,7 @@ def test_private_link_and_registration(browsers, shop):
     page.get_by_label("Username").fill(shop.unique_name("robin"))
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     page.get_by_role("button", name="Create account").click()
+    page.get_by_role("button", name="Use this address").click()
     page.locator(f'[data-order="{order["id"]}"]').click()
     expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from cartnet.shop.customers import deletion
 from cartnet.shop.kept_orders.old_transfers import KeepOrder
 from cartnet.shop.kept_orders.rules import AddOtherShard
 from cartnet.shop.kept_orders.settlement_job import PAUSE_SECONDS, SettlementJob
@@ -91,3 +92,16 @@ def test_no_deletion_erases_an_order_before_it_is_settled(shop, shard):
     settle(shop)
     shop.ask("delete_account", shop.ada, **PASSWORD)
     assert "contact" not in reread(shop, orders[0])
+
+
+def test_an_order_that_the_older_release_erased_stays_erased(shop, shard, monkeypatch):
+    orders = transfer_by_link(shop, shard)
+    for order in reversed(orders):
+        shop.staff("cancel_order", order=order["id"])
+    with monkeypatch.context() as older:
+        older.setattr(deletion, "has_unsettled_orders", lambda tables, username: False)
+        shop.ask("delete_account", shop.ada, **PASSWORD)
+
+    settle(shop)
+
+    assert [reread(shop, order)["user"] for order in orders] == ["~", "~"]
