@@ -265,13 +265,11 @@ class Importer:
         plan = self._plan
         query: Query | None
         tax_classes, home_rates, shipping_classes = await self._fetch_classes()
-        has_sales = bool((await self._send(LIST_SALES())).sales)
         query, total = await plan.run(
             ImportPlan.begin_comparison,
             replace,
             dry_run,
             tax_classes,
-            has_sales,
             shipping_classes,
             self._shop_id,
             home_rates,

@@ -104,3 +104,11 @@ def test_the_shop_announces_the_column_and_stores_the_time() -> None:
     assert "only from the time in the file" in texts(report)
     assert shop.items["vase"].available_from == WAITING.available_from
     assert shop.ask("list_items", shop.operator)["has_waiting_items"]
+
+
+def test_an_empty_cell_leaves_a_new_item_without_a_time_of_its_own() -> None:
+    data = export_csv([WAITING, replace(PLAIN, id="bowl")], 2)
+
+    (bowl,) = [each for each in changes(data, [WAITING]) if each.item == "bowl"]
+
+    assert bowl.available_from is None

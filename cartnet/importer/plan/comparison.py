@@ -133,7 +133,6 @@ class Comparison:
         the file's ids, in order to count the items that would be removed.
     :param tax_classes: the classes for which the shop has a rate.
     :param protected_ids: a sheet's name for each id that must not be removed.
-    :param has_sales: whether the shop has any sale, even one that has not started.
     :param shop_id: the shop's id. It is None if the file does not need it.
     :param now: the Unix time for which the file's sales are compared.
     :ivar left_out: the valid rows that give no item.
@@ -154,7 +153,6 @@ class Comparison:
         tax_classes: Collection[str],
         home_rates: HomeRates,
         protected_ids: DiskMap[str] | None,
-        has_sales: bool,
         shop_id: str | None,
         removed: RemovedItems,
         now: int,
@@ -172,7 +170,6 @@ class Comparison:
         self._removed = removed
         self._similar_ids = SimilarIds(scratch)
         self._protected_ids = protected_ids
-        self._has_sales = has_sales
         # The cursor of the first page that has not been read, or None if all have.
         self._first_unread: str | None = ""
         self._has_skipped = False
@@ -488,7 +485,7 @@ class Comparison:
         self, row: int, item: str, old: DescribedItem | None, changes: dict[str, Any]
     ) -> None:
         change = StagedItem(item, **changes)
-        if old is not None and (self._has_sales or old.scheduled_sale):
+        if old is not None:
             # The shop would ignore a ``price`` that equals the item's price in a sale.
             change = msgspec.structs.replace(
                 change, price=None, regular_price=change.price

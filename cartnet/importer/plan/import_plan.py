@@ -187,7 +187,6 @@ class ImportPlan:
         replace: bool,
         dry_run: bool,
         tax_classes: Sequence[str] = (),
-        has_sales: bool = False,
         shipping_classes: Sequence[str] = (),
         shop_id: str | None = None,
         home_rates: HomeRates | None = None,
@@ -195,7 +194,6 @@ class ImportPlan:
         """Start comparing afresh. Return the first query and the number of items.
 
         :param tax_classes: the classes for which the shop has a rate.
-        :param has_sales: whether the shop has any sale.
         :param shipping_classes: the classes that the shop's shipping methods name.
         :param shop_id: see :class:`Comparison`.
         """
@@ -219,7 +217,6 @@ class ImportPlan:
             tax_classes=tax_classes,
             home_rates=home_rates or HomeRates({}),
             protected_ids=reader.skipped_ids if replace and reader.skipped else None,
-            has_sales=has_sales,
             shop_id=shop_id,
             removed=self._removed,
             now=self._now,

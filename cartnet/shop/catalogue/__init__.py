@@ -21,6 +21,7 @@ Read in this order::
     low_stock.py        queues a notice when a sale makes stock run low
     split_ids.py        the ids of the variants into which an import splits an item
     succession.py       follows a product whose variants are removed or regrouped
+    drops.py            makes a new variant wait for its product's drop
     inheritance/        keeps such a product's values, sales and codes
     bulk_changes.py     changes, adds and removes several items in one log entry
     imports.py          stages a small import, and applies it in one log entry

@@ -9,6 +9,7 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts.tables import ApiTokenRow
 from cartnet.shop.catalogue import (
+    drops,
     expected_prices,
     fields,
     sale_prices,
@@ -50,8 +51,9 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
             continue
         if rejection := _check_preorder(rows[item], date, given["quantity_change"]):
             return rejection
-    changes = [_change(item, given, rows.get(item)) for item, given in values.items()]
-    changes = [sale_prices.resolve(tables, rows.get(c.item), c) for c in changes]
+    sent = [_change(item, given, rows.get(item)) for item, given in values.items()]
+    resolved = [sale_prices.resolve(tables, rows.get(c.item), c) for c in sent]
+    changes = drops.inherit(tables, rows, resolved)
     before = after = size.current(tables)
     for row in removed:
         after = after.with_change(row, None)
@@ -76,6 +78,7 @@ def apply(tables: Tables, index: int, command: ChangeItems) -> CommandRejected |
     grows = after.items > before.items or after.length > before.length
     if grows and (rejection := size.check(tables, after)):
         return rejection
+    sale_prices.report_ignored(tables, rows, sent)
     app = _app_to_record(tables, command.session)
     with inheritance.writing(tables, index):
         for change in replaced:

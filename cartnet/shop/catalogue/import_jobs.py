@@ -18,10 +18,12 @@ from msgspec.structs import replace
 
 from cartnet.base.categories import category_path
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
+from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import minimum_version
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import (
+    drops,
     expected_prices,
     fields,
     price_history,
@@ -221,7 +223,7 @@ def _add(
     tables.load(DescriptionRow, list(existing))
     rows: dict[str, ImportedItemRow] = {}
     unchanged, lists_groups = 0, succession.passes_on(tables)
-    for given in changes:
+    for given in drops.inherit(tables, existing, changes):
         item, old = given.item, existing.get(given.item)
         change = sale_prices.resolve(tables, old, given)
         staged = tables.get(ImportedItemRow, (job.number, item))
@@ -242,7 +244,7 @@ def _add(
         if fields.is_incomplete(old, change):
             return incomplete(item)
         rows[item] = row
-        sale_prices.report_write_back(tables, old, change.price)
+        sale_prices.report_stored(tables, old, change.price)
         unchanged += catalogue.is_unchanged(tables, old, change)
         job = size.counted(job, old, change)
     if rejection := expected_prices.check(existing, changes):
@@ -252,6 +254,7 @@ def _add(
     )
     if size.after_job(tables, job).items > CATALOGUE_ITEMS_MAX:
         return size.TOO_MANY_ITEMS
+    sale_prices.report_ignored(tables, existing, changes)
     for row in rows.values():
         tables.add(row)
     tables.put(job)
@@ -273,6 +276,8 @@ def _is_resent(tables: Tables, staged: ImportedItemRow, row: ImportedItemRow) ->
         timed |= dict.fromkeys(("price", "compare_at_price"))
     if first.scheduled_sale is not None and second.scheduled_sale is not None:
         timed["scheduled_sale"] = None
+    if first.group and old_rules.INHERITED_DROPS.is_available(group.version(tables)):
+        timed["available_from"] = None  # Its product's time may have changed too.
     return bool(timed) and replace(first, **timed) == replace(second, **timed)
 
 

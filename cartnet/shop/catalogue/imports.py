@@ -8,6 +8,7 @@ from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue import (
+    drops,
     expected_prices,
     fields,
     import_jobs,
@@ -65,13 +66,14 @@ def apply(
         return _IMPORTED.decode(staged[0].items)
     if [each.part for each in staged] != list(range(command.parts)):
         return PARTS_MISSING
-    items = _items_of(staged)
-    if len(items) > SMALL_CATALOGUE_ITEMS_MAX or (
+    sent = _items_of(staged)
+    if len(sent) > SMALL_CATALOGUE_ITEMS_MAX or (
         command.replace and not size.is_small(tables)
     ):
         return NEEDS_JOB
-    existing = {row.item: row for row in view.get_many(tables, [i.item for i in items])}
-    items = [sale_prices.resolve(tables, existing.get(i.item), i) for i in items]
+    existing = {row.item: row for row in view.get_many(tables, [i.item for i in sent])}
+    resolved = [sale_prices.resolve(tables, existing.get(i.item), i) for i in sent]
+    items = drops.inherit(tables, existing, resolved)
     outcome = _dry_run(tables, items, existing, command)
     if isinstance(outcome, CommandRejected) or command.check:
         return outcome
@@ -83,6 +85,7 @@ def apply(
     inheritance = plan_edit(tables, items, removed, with_details=False)
     if isinstance(inheritance, CommandRejected):
         return inheritance
+    sale_prices.report_ignored(tables, existing, sent)
     with inheritance.writing(tables, index):
         for each in removed:
             catalogue.remove(tables, index, each.item)

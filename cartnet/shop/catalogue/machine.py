@@ -21,6 +21,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.catalogue import (
     bulk_changes,
+    drops,
     expected_prices,
     import_jobs,
     imports,
@@ -159,9 +160,12 @@ def _change_catalogue(
                 return rejection
             if rejection := bulk_changes.check_positions(tables, [command]):
                 return rejection
+            rows = {command.item: old}
             change = sale_prices.resolve(tables, old, command)
+            (change,) = drops.inherit(tables, rows, [change])
             if rejection := catalogue.put(tables, index, change):
                 return rejection
+            sale_prices.report_ignored(tables, rows, [command])
             succession.record_changes(tables, [old])
         case ChangeItems():
             return bulk_changes.apply(tables, index, command)

@@ -281,7 +281,7 @@ def put(
         rejection = size.check(tables, new_size, adds_item=present is None)
         if rejection is not None and not skip_size_check:
             return rejection
-    sale_prices.report_write_back(tables, old, change.price)
+    sale_prices.report_stored(tables, old, change.price)
     write(tables, old, new)
     if fields.sets_description(change):
         before = view.description(tables, change.item)

@@ -7,7 +7,7 @@ An item can also have a sale of its own, whose start and end are written to its 
 (:mod:`cartnet.shop.sales.item_sales`). Sales never add up: the lowest price applies.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from typing import Annotated, Final, Literal, NamedTuple
 
@@ -23,7 +23,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.details import ItemChange
 from cartnet.shop.catalogue.tables import CURRENT_SALES, ItemRow, SalesRow
 from cartnet.shop.discounts.selection import Selection
-from cartnet.shop.machines import owner_notices
+from cartnet.shop.machines import old_rules, owner_notices
 
 SaleState = Literal["scheduled", "running", "ended"]
 
@@ -192,9 +192,9 @@ def resolve[C: ItemChange](tables: Tables, old: ItemRow | None, change: C) -> C:
     """Return a change with the prices to store, and without ``regular_price``.
 
     A program that writes back an item that it has read during a sale must not make the
-    reduction permanent, so a price that a running sale produces is ignored. Beside a
-    ``regular_price``, so is the price of the item's own sale that has just ended. Call
-    this only once for a change: a second call could ignore its ``regular_price`` too.
+    reduction permanent, so a price that a running sale produces is ignored. So is the
+    price of a sale that has just ended: see :func:`report_ignored`. Call this only once
+    for a change: a second call could ignore its ``regular_price`` too.
 
     A ``scheduled_sale`` whose start or end has passed is started or emptied.
     """
@@ -209,6 +209,7 @@ def resolve[C: ItemChange](tables: Tables, old: ItemRow | None, change: C) -> C:
         and (
             _is_sale_price(tables, old, price)
             or (regular is not None and _was_own_sale_price(tables, old, price))
+            or (_ignores_late_prices(tables) and _find_ended_sale(tables, old, price))
         )
     ):
         price = regular
@@ -242,17 +243,17 @@ def _was_own_sale_price(tables: Tables, row: ItemRow, price: int) -> bool:
     return command_time(tables) - row.sale_ended_at < _LATE_WRITE_BACK_SECONDS
 
 
-def report_write_back(tables: Tables, old: ItemRow | None, price: int | None) -> None:
-    """Notify the owner if an item's new price is that of a sale that has just ended.
+def _ignores_late_prices(tables: Tables) -> bool:
+    return old_rules.LATE_WRITE_BACKS_IGNORED.is_available(
+        group.writers_version(tables)
+    )
 
-    A program has probably written back what it read during the sale. It may do so for
-    every item, so there is at most one notice an hour.
-    """
-    if old is None or old.removed or price is None or price >= old.price:
-        return
-    row, now = tables.get(SalesRow, CURRENT_SALES), command_time(tables)
-    if row is None or abs(now - row.notified_at) < _NOTICE_INTERVAL_SECONDS:
-        return
+
+def _find_ended_sale(tables: Tables, old: ItemRow, price: int) -> str | None:
+    """Return the name of a sale that gave an item a price, and has just ended."""
+    if price >= old.price or (row := tables.get(SalesRow, CURRENT_SALES)) is None:
+        return None
+    now = command_time(tables)
     ended = (
         sale.sale
         for sale in to_schedule(row).sales
@@ -262,9 +263,36 @@ def report_write_back(tables: Tables, old: ItemRow | None, price: int | None) ->
         and sale.reduce(old.price) == price
         and (end > sale.starts_at or sale.applies_to(old))
     )
-    own = old.name if _was_own_sale_price(tables, old, price) else None
-    if name := next(ended, own):
+    return next(ended, old.name if _was_own_sale_price(tables, old, price) else None)
+
+
+def report_ignored(
+    tables: Tables, rows: Mapping[str, ItemRow | None], given: Iterable[ItemChange]
+) -> None:
+    """Notify the owner if :func:`resolve` has ignored the price of an ended sale.
+
+    :param rows: The items before an accepted command.
+    :param given: Its changes as the client sent them.
+    """
+    if _ignores_late_prices(tables):
+        for change in given:
+            _report(tables, "sale_price_ignored", rows.get(change.item), change.price)
+
+
+def report_stored(tables: Tables, old: ItemRow | None, price: int | None) -> None:
+    """Notify the owner if an older format version stores the price of an ended sale."""
+    if not _ignores_late_prices(tables):
+        _report(tables, "sale_price_stored", old, price)
+
+
+def _report(tables: Tables, kind: str, old: ItemRow | None, price: int | None) -> None:
+    """Queue at most one notice an hour, since a program may write back every item."""
+    if old is None or old.removed or price is None or price >= old.price:
+        return
+    row, now = tables.get(SalesRow, CURRENT_SALES), command_time(tables)
+    if row is None or abs(now - row.notified_at) < _NOTICE_INTERVAL_SECONDS:
+        return
+    if name := _find_ended_sale(tables, old, price):
         tables.put(replace(row, notified_at=now))
         details = {"sale": name, "item": old.item, "price": str(old.price)}
-        log_time = group.time_at(tables, 0)
-        owner_notices.queue(tables, log_time, "sale_price_stored", str(now), details)
+        owner_notices.queue(tables, group.time_at(tables, 0), kind, str(now), details)

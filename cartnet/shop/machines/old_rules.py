@@ -264,3 +264,9 @@ PROVEN_OWNERS: Final = Capability(versions.V16)
 """An account gains a guest's order only with the guest's session and email address. An
 order's new owner or private link is recorded for a later restore.
 """
+
+LATE_WRITE_BACKS_IGNORED: Final = Capability(versions.V16)
+"""For a day after a sale, a written price that equals its price is still ignored."""
+
+INHERITED_DROPS: Final = Capability(versions.V16)
+"""A new variant of a product that waits for a drop waits too."""

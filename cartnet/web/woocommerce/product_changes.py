@@ -196,7 +196,7 @@ def _prices(
     """Return the prices to store.
 
     A sale with dates becomes the item's own sale. One without is stored as the price to
-    pay, which cartnet's argument ``regular_price`` sets.
+    pay.
     """
     decimals = request.site.currency.decimals
     regular = _number(fields, "regular_price", decimals)
@@ -215,7 +215,9 @@ def _prices(
         return unreduced
     starts_at, ends_at = written_period(request, current)
     if starts_at is None and ends_at is None:
-        return unreduced | {"regular_price": sale, "compare_at_price": regular}
+        # The shop ignores a ``price`` that is that of a sale which has just ended.
+        name = "regular_price" if current.get("on_sale") else "price"
+        return unreduced | {name: sale, "compare_at_price": regular}
     dated = {"price": sale, "starts_at": starts_at, "ends_at": ends_at}
     return unreduced | {"scheduled_sale": dated}
 

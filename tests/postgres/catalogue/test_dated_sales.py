@@ -104,9 +104,9 @@ class SaleTests(TestCase):
         await store.propose(set_price(80))
         other = await self.process()
         other.advance_clock(10)
-        await other.groups["it"].propose(set_price(64))
+        await other.groups["it"].propose(set_price(80))
         notices = await store.read(lambda tables: owner_notices.oldest(tables, 9))
-        assert [each.kind for each in notices] == ["sale_price_stored"]
+        assert [each.kind for each in notices] == ["sale_price_ignored"]
 
     async def test_history_begins_when_older_processes_are_shut_out(self) -> None:
         store = (await self.process()).groups["it"]

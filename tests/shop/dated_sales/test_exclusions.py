@@ -90,12 +90,12 @@ def test_exclusions_have_their_own_limit_and_need_room(shop, monkeypatch):
     assert shop.sale(excluded_items=ids).code == "too_large"
 
 
-def test_sale_price_written_after_an_exclusion_is_stored_and_reported(shop):
+def test_sale_price_written_after_an_exclusion_is_ignored_and_reported(shop):
     shop.show_prior_prices()
     shop.sale()
     shop.wait(DAY)
     shop.sale(excluded_items=("hat",))
     shop.edit(price=800)
     notices = shop.read(lambda tables: owner_notices.oldest(tables, 9))
-    assert shop.prices() == (800, None, None)
-    assert "sale_price_stored" in [each.kind for each in notices]
+    assert shop.prices() == (1000, None, None)
+    assert "sale_price_ignored" in [each.kind for each in notices]

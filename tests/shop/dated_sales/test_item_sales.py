@@ -102,7 +102,7 @@ def test_late_write_back_of_a_whole_item_is_ignored(
 @pytest.mark.parametrize(
     ("seconds", "price", "count"), [(300, 333, 1), (300, 334, 0), (2 * DAY, 333, 0)]
 )
-def test_sale_price_that_is_stored_soon_after_the_end_is_reported(
+def test_sale_price_soon_after_the_end_is_ignored_and_reported(
     shop: HatShop, seconds, price, count
 ) -> None:
     shop.edit(scheduled_sale=sale(shop, None, 200))
@@ -110,8 +110,8 @@ def test_sale_price_that_is_stored_soon_after_the_end_is_reported(
     wait(shop, seconds)
     shop.edit(price=price)
     notices = shop.read(lambda tables: owner_notices.oldest(tables, 9))
-    assert shop.prices() == (price, None, None)
-    assert [each.kind for each in notices].count("sale_price_stored") == count
+    assert shop.prices() == (1000 if count else price, None, None)
+    assert [each.kind for each in notices].count("sale_price_ignored") == count
 
 
 def test_price_that_staff_set_in_an_order_is_no_reduction(shop: HatShop) -> None:

@@ -4,10 +4,11 @@ import json
 
 import pytest
 
+from cartnet.base import versions
 from cartnet.shop.catalogue import commands
 from cartnet.shop.catalogue.commands import SharedChange, StagedItem
 from cartnet.shop.machines import owner_notices
-from tests.shop.dated_sales.shop import DAY
+from tests.shop.dated_sales.shop import DAY, HatShop
 
 
 def change_item(shop, **fields):
@@ -114,17 +115,34 @@ def notices(shop):
 
 
 @pytest.mark.parametrize("write", [change_item, change_items, small_import, import_job])
-def test_late_write_back_is_stored_and_reported(shop, write):
+def test_late_write_back_is_ignored_and_reported(shop, write):
     shop.sale(end=5)
     shop.wait(5)
-    write(shop, price=800)
-    assert shop.row().price == 800
+    write(shop, price=800, compare_at_price=1000, brand="Acme")
+    assert (shop.prices(), shop.row().brand) == ((1000, None, None), "Acme")
     assert notices(shop) == [{"sale": "sale", "item": "hat", "price": "1000"}]
+
+
+@pytest.mark.parametrize(("seconds", "name"), [(0, "regular_price"), (DAY, "price")])
+def test_sale_price_can_be_kept(shop, seconds, name):
+    shop.sale(end=5)
+    shop.wait(5)
+    shop.wait(seconds)
+    shop.edit(**{name: 800})
+    assert (shop.row().price, notices(shop)) == (800, [])
+
+
+def test_older_format_version_stores_a_late_write_back():
+    shop = HatShop(versions.V15)
+    shop.sale(end=5)
+    shop.wait(5)
+    shop.edit(price=800)
+    assert (shop.row().price, len(notices(shop))) == (800, 1)
 
 
 def test_late_write_backs_are_reported_once_an_hour(shop):
     shop.sale(end=5)
-    for seconds, price, count in (5, 800, 1), (3599, 640, 1), (1, 512, 2):
+    for seconds, price, count in (5, 800, 1), (3599, 800, 1), (1, 800, 2):
         shop.wait(seconds)
         shop.edit(price=price)
         assert len(notices(shop)) == count
@@ -137,5 +155,5 @@ def test_late_write_backs_are_reported_once_an_hour(shop):
 def test_other_price_cuts_are_not_reported(shop, seconds, item, price):
     shop.sale(end=5, items=("hat",))
     shop.wait(seconds)
-    shop.edit(item, regular_price=price)
+    shop.edit(item, price=price)
     assert notices(shop) == []

@@ -55,6 +55,15 @@ class SaleDateTests(ProductTestCase):
             assert self.write("Mug", **fields).json["price"] == "10.00"
             assert self.prices() == (1000, None, None)
 
+    def test_undated_price_of_an_ended_sale_is_ignored(self):
+        self.write("Mug", sale_price="3.33", date_on_sale_to="2090-07-02")
+        self.call("change_item", item="Mug", scheduled_sale={})
+
+        self.write("Mug", regular_price="10", sale_price="3.33", stock_quantity=2)
+
+        assert self.prices() == (1000, None, None)
+        assert self.stored("Mug")["stock"] == 2
+
     def test_new_product_can_have_a_sale(self):
         tea = {"sku": "tea", "name": "Tea", "regular_price": "5", "sale_price": "3.33"}
         assert self.wc("POST", "products", tea | DATES).status == 201

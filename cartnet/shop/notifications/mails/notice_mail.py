@@ -174,6 +174,16 @@ def _describe_sale_price(shop: SettingsCache, details: _Details) -> Iterator[str
     )
 
 
+def _describe_ignored_price(shop: SettingsCache, details: _Details) -> Iterator[str]:
+    currency = Currency(shop.current.currency, shop.current.decimals)
+    yield (
+        f"The sale {_quote(details['sale'])} has ended, but a connected program wrote"
+        f" its price to the item {_quote(details['item'])}. The shop ignored that"
+        f" price, and kept the regular one of"
+        f" {format_money(int(details['price']), currency)}."
+    )
+
+
 def _describe_held_mail(shop: SettingsCache, details: _Details) -> Iterator[str]:
     yield (
         f"An email about the order {details['order']} was not sent, because many unpaid"
@@ -254,6 +264,13 @@ _KINDS: Final = {
         "If you did not intend this, a connected program may have written back the"
         " prices that it read during the sale. Check all products of the sale: this"
         " mail names only the first, and is sent at most once an hour.",
+    ),
+    "sale_price_ignored": _Kind(
+        "A program tried to keep the prices of a sale",
+        _describe_ignored_price,
+        "The shop ignores such prices for only a day after a sale. Make sure that the"
+        " program stops sending them. To keep a price, enter it in the product's form."
+        " This mail names only the first product, and is sent at most once an hour.",
     ),
     "numbers_skipped": _Kind(
         "Order and invoice numbers have changed after an interruption",

@@ -14,6 +14,7 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base import versions
 from cartnet.base.limits import STOCK_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.verification import price_model
@@ -396,7 +397,7 @@ class InventoryModel(LogModel):
             self.keys[command["key"]] = kind
 
     def _change_job(self, kind: str, command: dict[str, Any]) -> None:
-        items = [self.offers.resolve(e, self.date) for e in command.get("items", ())]
+        items = self._resolve(command.get("items", []))
         job = self.imports.apply(
             kind, command | {"items": items}, self.table, self.time
         )
@@ -414,7 +415,7 @@ class InventoryModel(LogModel):
             date = self.offers.items.get(each["item"], {}).get("preorder_date", "")
             if each.get("expected_preorder_date", date) != date:
                 return True
-        changes = [self.offers.resolve(each, self.date) for each in changes]
+        changes = self._resolve(changes)
         table = imported(self.table, changes)
         if may_grow := self._may_grow_to(table):
             self.table = table
@@ -441,6 +442,11 @@ class InventoryModel(LogModel):
         """
         sql = "SELECT minimum_version FROM machine"
         return bool(self.outcome.cursor.execute(sql).fetchone()[0])
+
+    def _resolve(self, changes: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        rows = self.outcome.cursor.execute("SELECT version FROM machine")
+        is_new = rows.fetchone()[0] >= versions.V16
+        return [self.offers.resolve(e, self.date, even_late=is_new) for e in changes]
 
     def _may_change(self, session: str | None) -> bool:
         if session is None or session in self._sessions:

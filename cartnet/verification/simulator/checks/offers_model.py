@@ -19,6 +19,8 @@ ITEM_FIELDS: Final = (
 
 SELECTION_FIELDS: Final = ("categories", "groups", "items", "exclude_reduced")
 
+_DAY_SECONDS: Final = 86_400
+
 _JITTER_SECONDS: Final = 60
 """The time that reads use for sales goes back only by more than this."""
 
@@ -53,20 +55,39 @@ class OffersModel:
         values = (each and _given(each, fields) for _, each in self.edits[item])
         return [value for value, _ in groupby(values)]
 
-    def resolve(self, change: Json, now: int) -> dict[str, Any]:
-        """Return a change without any sale price that it merely writes back."""
+    def resolve(self, change: Json, now: int, *, even_late: bool) -> dict[str, Any]:
+        """Return a change without any sale price that it merely writes back.
+
+        :param even_late: whether the sales that ended within a day count too.
+        """
         given = _given(change, change)
         regular, old = given.pop("regular_price", None), self.items.get(given["item"])
+        sales = [*self.sales.values()]
+        if even_late and old and given.get("price", old["price"]) < old["price"]:
+            sales += [_unending(e) for e in sales if self._has_just_ended(e, old, now)]
         if old is not None and any(
             price_model.winning_sale(old, [sale], at)
             and price_model.on_sale(old, [sale], at)["price"] == given.get("price")
-            for sale in self.sales.values()
+            for sale in sales
             for at in (self.shown_at, now)
         ):
             del given["price"]
             if given.get("compare_at_price") == (regular or old["price"]):
                 del given["compare_at_price"]
         return given if regular is None else {"price": regular, **given}
+
+    def _has_just_ended(self, sale: Json, item: Json, now: int) -> bool:
+        exclusions = [
+            time
+            for name, time in sale["excluded"].items()
+            if not price_model.winning_sale(
+                item, [{**_unending(sale), "excluded": {name: 0}}], now
+            )
+        ]
+        end = min(exclusions, default=sale["ends_at"])
+        if end is None or (exclusions and end <= sale["starts_at"]):
+            return False
+        return bool(now - _DAY_SECONDS < end <= self.shown_at)
 
     def edit(self, changes: Iterable[Json], table: Table, now: int) -> None:
         """Apply resolved changes, and remove the items that ``table`` lacks."""
@@ -181,6 +202,10 @@ class OffersModel:
 
 def _given(values: Json, names: Iterable[str]) -> dict[str, Any]:
     return {name: values[name] for name in names if values.get(name) is not None}
+
+
+def _unending(sale: Json) -> Json:
+    return {**sale, "starts_at": 0, "ends_at": None, "excluded": {}}
 
 
 def _excluded(
