@@ -26,10 +26,6 @@ COPY_SECONDS_MAX = 0.15
 class RestoredSwaps(RestoredShop):
     """One run. The seed chooses the swaps, when files are copied, and crashes."""
 
-    def __init__(self, seed: int) -> None:
-        super().__init__(seed)
-        self._lost_restocks: set[str] = set()
-
     @override
     def play(self) -> None:
         cluster = self.cluster
@@ -67,7 +63,7 @@ class RestoredSwaps(RestoredShop):
         self._restart_from(survivors, is_restore=True)
 
     def _compare_logs(self, survivors: list[str]) -> None:
-        """Note the swaps and restocks that only the shard or only the inventory has."""
+        """Note the swaps that only the shard or only the inventory has."""
         logged = defaultdict(list)
         for name in survivors:
             for entry, _ in journal.unchecked(self.cluster.plain_cursor(name)):
@@ -81,12 +77,6 @@ class RestoredSwaps(RestoredShop):
         reached["only the inventory had a swap"] += len(stocked) > len(begun)
         reached["only the shard had a swap"] += bool(finished - stocked)
         reached["a swap was pending"] += len(begun) > len(finished)
-        # A restore only reports the lost restock of a cancellation that the shard has
-        # finished, because the shard does not record whether staff wanted one.
-        restocked = {
-            "{group_id}-{index}".format(**each) for each in logged["take_back"]
-        }
-        self._lost_restocks = {e["order"] for e in logged["finish_return"]} - restocked
 
     async def _change(self, order: str) -> None:
         """Swap an order's unit twice, and sometimes cancel the order meanwhile."""
@@ -109,7 +99,7 @@ class RestoredSwaps(RestoredShop):
             units[item] = self._call(self._staff, "get_item", item=item)["stock"]
         for name in orders:
             order = self._call(self._staff, "get_order", order=name)
-            if order["status"] != "cancelled" or name in self._lost_restocks:
+            if order["status"] != "cancelled":
                 units.update({ln["item"]: ln["quantity"] for ln in order["lines"]})
         check = "I8 after a restore, each unit is in stock or in an order"
         self.tally.require(check, units == dict.fromkeys(ITEMS, STOCK), units)
