@@ -294,6 +294,7 @@ def _parse_options(parsed: Namespace) -> ImportOptions:
         ignore_tax=parsed.ignore_tax,
         update_options=parsed.update_options,
         signed_stock=parsed.signed_stock,
+        create_products=parsed.create_products,
         add_again=parsed.add_again,
         same_delivery=parsed.same_delivery,
         content_from_options=parsed.content_from_options,

@@ -54,12 +54,14 @@ class Shop(ImportingShop):
             running = importer.run("items.csv", replace=False, dry_run=dry_run)
             return run_blocking(running).report
 
-    def find_delivery(self, text):
+    def find_delivery(self, text, **options):
         """Return the id that the shop offers for importing a file as a correction."""
-        return answers(self.try_import(text, dry_run=True))["same_delivery"]
+        return answers(self.try_import(text, dry_run=True, **options))["same_delivery"]
 
     def try_correction(self, text, **options):
-        return self.try_import(text, same_delivery=self.find_delivery(text), **options)
+        return self.try_import(
+            text, same_delivery=self.find_delivery(text, **options), **options
+        )
 
     def correct(self, text):
         return self.import_text(text, same_delivery=self.find_delivery(text))
@@ -157,7 +159,9 @@ def test_an_export_with_a_further_column_undoes_no_sale(shop) -> None:
 def test_a_delivery_note_neither_renames_nor_reprices(shop, title) -> None:
     """A supplier's note has the supplier's names, and the prices that the shop pays."""
     note = "tea,TEA BLK 100G,1.80,+12\nmug,Mug,9.00,+3\npot,Pot,7.00,4\n"
-    report = shop.import_text(f"SKU,Name,Price,{title}\n{note}", signed_stock="add")
+    report = shop.import_text(
+        f"SKU,Name,Price,{title}\n{note}", signed_stock="add", create_products=True
+    )
     assert {item: (each.name, each.price) for item, each in shop.items.items()} == {
         "tea": ("Tea", 400),
         "mug": ("Mug", 900),
@@ -165,6 +169,49 @@ def test_a_delivery_note_neither_renames_nor_reprices(shop, title) -> None:
     }
     assert shop.stocks == {"tea": 17, "mug": 5, "pot": 4}
     assert "details are kept for 1 item" in texts(report)
+
+
+def test_unknown_rows_are_left_out_or_become_hidden_products(shop) -> None:
+    note = "SKU,Name,Price,Add stock\ntea,Tea,1.00,12\nFR,Freight,7.50,1\n"
+
+    def find_freight():
+        found = shop.ask("get_items", shop.operator, ids=["FR"], all=True)["items"]
+        return [(each["hidden"], each["stock"]) for each in found]
+
+    report = shop.import_text(note)
+    assert answers(report)["create_products"] == "true"
+    assert (shop.stocks["tea"], find_freight()) == (17, [])
+
+    shop.try_correction(note, create_products=True)
+    assert (shop.stocks["tea"], find_freight()) == (17, [(True, 1)])
+
+
+@pytest.mark.parametrize(
+    "rows",
+    [
+        "tea,Tea,2.10,10\ntea,Tea (free goods),0.00,2",
+        "tea,Tea,n/a,12",
+        "tea,Tea,n/a,10\ntea,Tea,2.10,2",
+        "tea,Tea,,12",
+    ],
+)
+def test_an_existing_item_gets_its_units_whatever_else_its_rows_say(shop, rows) -> None:
+    shop.import_text(f"SKU,Name,Unit price,Add stock\n{rows}\n")
+
+    tea = shop.ask("get_item", shop.operator, item="tea")
+    assert (tea["name"], tea["price"], tea["stock"]) == ("Tea", 400, 17)
+
+
+@pytest.mark.parametrize("is_new_shop", [False, True])
+def test_a_delivery_of_only_unknown_items_changes_nothing(shop, is_new_shop) -> None:
+    if is_new_shop:
+        shop.ask("reset_inventory", shop.operator)
+    before = shop.stocks
+
+    report = shop.try_import("SKU,Name,Price,Add stock\nFR,Freight,7.50,1\n")
+
+    assert answers(report)["create_products"] == "true"
+    assert shop.stocks == before
 
 
 def test_a_delivery_note_without_quantities_changes_nothing(shop) -> None:
@@ -365,11 +412,11 @@ def test_a_forgotten_delivery_is_not_added_again_as_a_correction(
 
 def test_a_removed_item_has_no_delivery_to_correct(shop) -> None:
     text = "SKU,Name,Price,Add stock\npot,Pot,7.00,4\n"
-    shop.import_text(text)
+    shop.import_text(text, create_products=True)
     shop.ask("remove_item", shop.operator, item="pot")
-    (error,) = shop.try_correction(text).errors
+    (error,) = shop.try_correction(text, create_products=True).errors
     assert "was removed" in error.reason
-    shop.import_text(text, add_again=1)
+    shop.import_text(text, add_again=1, create_products=True)
     assert shop.stocks["pot"] == 4
 
 
@@ -436,7 +483,7 @@ def test_nothing_is_added_if_an_item_has_just_been_removed(shop) -> None:
 
 def test_new_items_get_their_units_once(shop) -> None:
     text = "SKU,Name,Price,Stock,Add stock\npot,Pot,7.00,,4\ncup,Cup,3.00,1,4\n"
-    report = shop.import_text(text, stock=100)
+    report = shop.import_text(text, stock=100, create_products=True)
     assert (report.added, report.changed) == (2, 0)
     shop.correct(text)
     assert (shop.stocks["pot"], shop.stocks["cup"]) == (4, 5)
@@ -478,7 +525,7 @@ def test_too_many_items_are_refused(shop, monkeypatch) -> None:
 @pytest.mark.full
 def test_a_delivery_that_would_not_fit_into_a_request_is_refused(shop) -> None:
     rows = "".join(f"{'ж' * 60}{at},Cup,3.00,1\n" for at in range(600))
-    report = shop.try_import(f"SKU,Name,Price,Add stock\n{rows}")
+    report = shop.try_import(f"SKU,Name,Price,Add stock\n{rows}", create_products=True)
     assert "split the file" in report.errors[0].reason
     assert shop.stocks == {"tea": 5, "mug": 2}
 

@@ -63,6 +63,7 @@ class ImportOptions:
         options and variants that new ones would.
     :ivar signed_stock: whether a stock such as +12 is added or set. With None, the
         import asks, unless the item is new.
+    :ivar create_products: whether a delivery's unknown items become hidden products.
     :ivar add_again: the report's value for adding a recent delivery once more, or 0.
     :ivar same_delivery: the report's id of the recent delivery that the file repeats
         or corrects, if any.
@@ -93,6 +94,7 @@ class ImportOptions:
     ignore_tax: bool = False
     update_options: bool = False
     signed_stock: SignedStock | None = None
+    create_products: bool = False
     add_again: int = 0
     same_delivery: str = ""
     content_from_options: bool = False

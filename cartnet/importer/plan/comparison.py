@@ -361,6 +361,9 @@ class Comparison:
                 continue
             if old is None:
                 self._similar_ids.add_new(row, item.item)
+            if old is None and item.name and not self.delivery.admits_new_item(row):
+                self._source.leave_out(row, "the shop does not have this item")
+                continue
             if old is None and (not item.name or item.price is None):
                 self._reject_incomplete(row, item)
                 continue
@@ -375,6 +378,8 @@ class Comparison:
                 changes = self._find_changes(row, old, item)
             else:
                 changes = changed_fields(old, StagedItem(item.item, stock=item.stock))
+            if old is None and self.delivery.is_note(row):
+                changes["hidden"] = True
             units = self.delivery.quantity_of(row)
             if old is None and units is not None:
                 changes.setdefault("stock", 0)
@@ -451,6 +456,9 @@ class Comparison:
         remark = parsed.remark(
             row, missing, f"{label} is a new item, so it needs a {missing}"
         )
+        if item.name and self.delivery.is_note(row):
+            reason = f"{label} is a new item, so it needs a price, and no invalid cell"
+            remark = parsed.remark(row, None, reason)
         if parsed.header.platform.structure == "locations":
             reason = f"{item.item} is not in the shop; import the products first"
             remark = parsed.remark(row, "item", reason)

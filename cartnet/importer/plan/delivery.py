@@ -3,6 +3,7 @@
 For the manual:
 
 A delivery note has the supplier's names and prices, so they apply only to new products.
+Its unknown items are left out, unless ``create_products`` makes them hidden products.
 
 - A file with the column ``add_stock`` is a delivery note, and its ``stock`` too applies
   only to new products. In an export, that column counts only if a cell is filled.
@@ -46,6 +47,12 @@ _DETAILS_IGNORED: Final = Note(
     " products. To change existing ones, import it again without its column of"
     " quantities. The shop's details are kept for {items}",
     is_warning=True,
+)
+_UNKNOWN: Final = Note(
+    "The shop does not have {items} of this delivery, so nothing is added for those"
+    " rows. Correct their SKUs, or create them as hidden products",
+    is_warning=True,
+    option=("create_products", "true"),
 )
 _SPLIT: Final = Note(
     "Nothing is added to {items}, because one row stands for several variants. Give"
@@ -155,20 +162,29 @@ class Delivery:
             self.findings.add(_STOCK_IGNORED, row, f"{old.stock}, not {item.stock}")
         return replace(item, stock=None)
 
+    def is_note(self, row: int) -> bool:
+        """Return whether a row has a supplier's names and prices.
+
+        Another platform's export has the owner's, so a stock such as +12 does not make
+        it a delivery note.
+        """
+        parsed, header = self._parsed, self._parsed.header_at(row)
+        is_signed = parsed.has_additions and not header.is_snapshot
+        adds_stock = parsed.has_column_of_additions or is_signed
+        return adds_stock and not header.is_own_export
+
+    def admits_new_item(self, row: int) -> bool:
+        """Return whether a row may create its item. Warn if it may not."""
+        if self.is_note(row) and not self._parsed.options.create_products:
+            self.findings.add(_UNKNOWN, row)
+            return False
+        return True
+
     def admits_changes(
         self, row: int, old: DescribedItem | None, item: StagedItem
     ) -> bool:
-        """Return whether a row may change more than the stock. Warn if cells are lost.
-
-        A delivery note has the supplier's names and prices, so they apply only to new
-        items. Those of the shop's own export always do. Another platform's export has
-        the owner's too, so a stock such as +12 does not make it a delivery note.
-        """
-        parsed, header = self._parsed, self._parsed.header_at(row)
-        is_note = parsed.has_column_of_additions or (
-            parsed.has_additions and not header.is_snapshot
-        )
-        if not (is_note and old) or header.is_own_export:
+        """Return whether a row may change more than the stock, or else warn."""
+        if not (old and self.is_note(row)):
             return True
         if changed_fields(old, item).keys() - {"stock"}:
             self.findings.add(_DETAILS_IGNORED, row)

@@ -25,6 +25,7 @@ _LEAD_INS: Final = {
     "ignore_tax": "to ignore the file's tax",
     "update_options": "to update them",
     "signed_stock": "to add such numbers",
+    "create_products": "to do so",
     "add_again": "if this is a new delivery",
     "same_delivery": "to do so",
     "content_from_options": "to use them",

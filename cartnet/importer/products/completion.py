@@ -142,7 +142,9 @@ class RowCompleter:
         if self._header.is_platform_export:
             self._apply_rules(item)
             self._skip_if_not_for_sale(row)
-        elif not row.error and is_on_request(row.text("price")):
+        elif not (row.error or row.text("add_stock")) and is_on_request(
+            row.text("price")
+        ):
             row.skip_reason = "it has no price, or only one on request"
             row.note(
                 "These products were left out, because their price is missing or on"

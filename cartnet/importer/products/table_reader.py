@@ -418,6 +418,8 @@ class TableReader:
         if item is None or self._header.source is not None:
             return None
         table, row = self._parsed.table, item_row.row
+        if row.own_id and row.text("add_stock") and not self._renames_repeats:
+            return _COPY, first  # Whatever else a delivery says, its units add up.
         original, token, ignored_hash = table.item_at(first)
         minor = {name: getattr(original, name, None) for name in self._minor_fields}
         if (
@@ -463,6 +465,7 @@ class TableReader:
 
     def _item(self, item_row: ItemRow) -> tuple[StagedItem | None, int | None]:
         """Return a row's item and the units that it adds, or else record its error."""
+        units = None
         try:
             if broken := next((each for each in item_row.parents if each.error), None):
                 raise InvalidCell("", f"its product's row {broken.row} cannot be read")
@@ -483,6 +486,9 @@ class TableReader:
         except InvalidCell as error:
             if self._drop_optional_cell(item_row.row, error):
                 return self._item(item_row)
+            if units is not None and self._header.source is None:
+                # A delivery gives an existing item only its units.
+                return StagedItem(item_row.id, item_row.name or None), units
             position = self._position(item_row.row)
             self._parsed.add_error(position, error.role or None, str(error))
             return None, None

@@ -189,6 +189,11 @@ def add_parser(commands: Subparsers) -> None:
         help="give existing products the options and variants that new ones would get",
     )
     parser.add_argument(
+        "--create-products",
+        action="store_true",
+        help="create the unknown items of a delivery, as hidden products",
+    )
+    parser.add_argument(
         "--content-from-options",
         action="store_true",
         help="use an option such as 250 g as the net content of an item that has none",

@@ -83,6 +83,7 @@ PARAMETERS: Final = (
     "update_options",
     "content_from_options",
     "signed_stock",
+    "create_products",
     "add_again",
     "same_delivery",
 )
@@ -326,6 +327,7 @@ def _parse_options(query: Mapping[str, Any]) -> ImportOptions:
         update_options=_parse_flag(query, "update_options"),
         content_from_options=_parse_flag(query, "content_from_options"),
         signed_stock=signed,
+        create_products=_parse_flag(query, "create_products"),
         add_again=_parse_count(query, "add_again") or 0,
         same_delivery=query.get("same_delivery", ""),
         preview=_parse_flag(query, "preview"),

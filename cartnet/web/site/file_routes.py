@@ -233,6 +233,11 @@ FILE_ROUTES: Final = (
                 "description": "use an option such as `250 g` as the net content of an"
                 " item that has none",
             },
+            "create_products": {
+                **_FLAG,
+                "description": "create the unknown items of a delivery, as hidden"
+                " products",
+            },
             "signed_stock": {
                 "enum": ["add", "set"],
                 "description": "whether a stock such as `+12` or `-3` is added to the"

@@ -63,6 +63,10 @@ const OFFERED_OPTIONS = {
     "Use the options' amounts as the net content",
     "The shop will then show a price per kilogram or litre. Existing net contents are kept.",
   ],
+  create_products: [
+    "Create the unknown items as hidden products",
+    "They get the supplier's names and prices. Check those before you show them.",
+  ],
   ignore_tax: ["Ignore the file's tax", null],
   update_options: [
     "Update the options of existing products",
