@@ -3,7 +3,7 @@
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
 from cartnet.base.limits import PRICE_MAX, STOCK_MAX
 from cartnet.importer.fields.columns.headers import parse_column_map
@@ -62,6 +62,8 @@ def test_round_trip(
 
     change, _ = changes(data, [listed(row)] if row else [], decimals)
 
+    if change.regular_price is not None:
+        change = replace(change, price=change.regular_price)
     result = listed(fields.updated(row, change, 0))
     assert export_csv([result], 2) == export_csv([wanted], 2)
     assert changes(data, [result], decimals)[0] == StagedItem("x")

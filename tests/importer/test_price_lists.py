@@ -196,7 +196,7 @@ def test_row_without_a_name_does_not_take_over_another_product():
 
     _, other, variant, new = changes(text, shop)
 
-    assert other == StagedItem("b", price=600, option="Blue")
+    assert other == StagedItem("b", regular_price=600, option="Blue")
     assert (variant.name, variant.hidden) == ("Mug - Green", True)
     assert (new.name, new.category, new.hidden) == ("Mug - Grey", "Mugs", True)
     notice = compare(read(text), shop).report("").notices[0]

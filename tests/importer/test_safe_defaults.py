@@ -115,14 +115,14 @@ def test_file_with_nothing_but_new_prices_of_zero_is_refused():
 def test_prices_of_zero_can_be_allowed():
     text = "SKU,Name,Price\nvase,Vase,0\nmug,Mug,0\n"
     found = changes(text, [VASE], options=ImportOptions(omit_zero_prices=False))
-    assert [each.price for each in found] == [0, 0]
+    assert [(e.price, e.regular_price) for e in found] == [(0, None), (None, 0)]
 
 
 def test_free_items_and_exports_keep_their_zeros():
     free = DescribedItem("vase", "Vase", 0, 10)
     assert report_on("SKU,Price\nvase,0\n", [free]).notices == ()
     assert changes(export_csv([free], 2))[0].price == 0
-    assert changes(export_csv([free], 2), [VASE])[0].price == 0
+    assert changes(export_csv([free], 2), [VASE])[0].regular_price == 0
 
 
 @pytest.mark.parametrize(

@@ -210,4 +210,4 @@ def test_only_changed_fields_are_sent() -> None:
     """An unchanged stock is not sent, so sales during the import are not undone."""
     known = [DescribedItem("mug", "Mug", 500, 10)]
     sent = changes("id,name,price,stock\nmug,Mug,6.00,10\n", known)
-    assert sent == [Item("mug", price=600)]
+    assert sent == [Item("mug", regular_price=600)]

@@ -87,7 +87,7 @@ def test_shop_keeps_the_ids_of_release_0_5() -> None:
     text = "Item,ID,Name,SKU,Price,Is Visible\nProduct,7,Mat,MAT,3.00,TRUE\n"
 
     assert changes(text, [DescribedItem("7", "Mat", 200, 1)]) == [
-        StagedItem("7", price=300)
+        StagedItem("7", regular_price=300)
     ]
     assert changes(text, [DescribedItem("7", "Rug", 200, 1)])[0].item == "MAT"
 
@@ -98,7 +98,7 @@ def test_list_keeps_the_ids_from_before_its_id_title_was_known(title: str) -> No
     text = f"{title},Name,Price\nM-1,Mat,3.00\n"
 
     assert changes(text, [DescribedItem("mat", "Mat", 200, 1)]) == [
-        StagedItem("mat", price=300)
+        StagedItem("mat", regular_price=300)
     ]
     assert changes(text, [DescribedItem("rug", "Rug", 200, 1)])[0].item == "M-1"
 

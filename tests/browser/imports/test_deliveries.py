@@ -100,9 +100,12 @@ def test_the_page_asks_about_a_delivery_that_repeats_a_sku(browsers, shop):
     expect(page.get_by_text("rows with the same SKU are added up")).to_be_visible()
 
     click(page, "Add to the stock")
+    expect(page.get_by_role("button", name="Import 1 item")).to_be_visible()
+    page.get_by_text("Create the unknown items as hidden products").click()
     click(page, "Import 2 items")
     expect(page.get_by_role("link", name="View products")).to_be_visible()
-    assert (shop.stock(item), shop.stock(new)) == (13, 4)
+    assert values(shop, [item, new], "stock") == [13, 4]
+    assert values(shop, [new], "hidden") == [True]
 
 
 def test_the_page_asks_about_a_note_with_only_skus_and_units(browsers, shop):
@@ -124,9 +127,8 @@ def test_the_page_offers_the_delivered_units_before_the_ordered_ones(browsers, s
     choose(page, f"SKU;Name;Price;Qty;Received\n{rows}")
     expect(page.get_by_text("Is the column “Received” a delivery?")).to_be_visible()
     click(page, "Add to the stock")
-    click(page, "Import 2 items")
-    expect(page.get_by_role("link", name="View products")).to_be_visible()
-    assert (shop.stock(old), shop.stock(new)) == (15, 3)
+    import_one_item(page)
+    assert shop.stock(old) == 15
 
 
 def test_the_command_line_refuses_a_repeated_delivery(shop):

@@ -33,7 +33,7 @@ def test_a_delivery_stays_known_after_a_restore_and_a_copy(tmp_path: Path, serve
         command = "import-catalog", url, f"--password-file={password}", str(delivery)
         if times:
             assert f"--add-again {times}" in cluster.tool(*command).stderr
-        succeed(cluster, *command, f"--add-again={times}")
+        succeed(cluster, *command, f"--add-again={times}", "--create-products")
         operator = RetryingClient("operator", cluster.balancers, password.read_text())
         with operator:
             operator.log_in()

@@ -37,7 +37,7 @@ import {
   unitRequest,
   withSheetWarning,
 } from "./import_report.js";
-import { importResult } from "./import_result.js";
+import { importResult, resultTitle } from "./import_result.js";
 
 const PROGRESS_DELAY_MS = 700;
 const LAYOUT_OPTIONS = [
@@ -540,7 +540,6 @@ export class ImportPage {
   }
 
   #showResult(report) {
-    const { added, changed } = report;
     const file = this.#file;
     const onMore = async () => {
       await this.#open(file);
@@ -556,6 +555,6 @@ export class ImportPage {
       importResult(report, this.#layout.chosenSheets, onMore, () => this.zone.button.click()),
     );
     if (this.element.isConnected) this.report.querySelector("a").focus();
-    else toast(`${plural(added + changed, "item")} imported.`);
+    else toast(resultTitle(report));
   }
 }

@@ -14,6 +14,12 @@ const isNextStep = ({ text }) => NEXT_STEP.test(text);
 
 const button = (label, onclick) => h("button", { type: "button", class: "button", onclick }, label);
 
+/** A retry finds nothing left to change if the first attempt has succeeded. */
+export const resultTitle = ({ added, changed, removed }) =>
+  added + changed + removed > 0
+    ? `${plural(added + changed, "item")} imported.`
+    : "The import is complete. The shop already has everything in this file.";
+
 /**
  * Create the summary of a finished import.
  * @param sheets the previews of the sheets that were imported
@@ -34,7 +40,7 @@ export function importResult(report, sheets, onMore, onAnother) {
       "section",
       { class: "card empty", "aria-label": "Imported" },
       icon("check"),
-      h("h2", {}, `${plural(added + changed, "item")} imported.`),
+      h("h2", {}, resultTitle(report)),
       h("p", {}, parts.filter(Boolean).join(", ")),
       added + changed + removed >= LARGE_IMPORT &&
         h("p", { class: "muted" }, "Lists and search may take a few minutes to show every change."),
