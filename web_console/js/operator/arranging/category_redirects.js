@@ -27,7 +27,9 @@ export function redirectEmptiedCategories(moves, from, to) {
     return moved === category ? to : moved;
   };
   const redirect = async () => {
-    for (const [place, emptied] of Map.groupBy(await findEmptiedCategories(moves), placeOf)) {
+    const all = await findEmptiedCategories(moves);
+    for (const place of new Set(all.map(placeOf))) {
+      const emptied = all.filter((category) => placeOf(category) === place);
       await removeCategoryRedirect(place);
       const target = place ? categoryUrl(place) : "/products";
       const redirects = emptied.map((category) => ({ source: categoryUrl(category), target }));

@@ -59,6 +59,20 @@ export async function getItems(ids, all = true) {
   return found;
 }
 
+/**
+ * Resolve to a map of those ids that an item has, or has had.
+ * @returns {Promise<Map<string, "present" | "removed">>}
+ */
+export async function findUsedIds(ids) {
+  const used = new Map();
+  for (let start = 0; start < ids.length; start += IDS_PER_URL_MAX) {
+    const { items, removed = [] } = await lookUp(ids.slice(start, start + IDS_PER_URL_MAX));
+    for (const { id } of items) used.set(id, "present");
+    for (const id of removed) used.set(id, "removed");
+  }
+  return used;
+}
+
 /** Fetch the catalogue's current revision, which comes with the lookup of any id. */
 export async function getRevision() {
   return (await lookUp(["-"])).revision;

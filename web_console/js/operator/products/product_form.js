@@ -12,6 +12,7 @@ import { PortraitOffer } from "./portrait_offer.js";
 import { listVariants } from "./product_api.js";
 import { describeConflict, formFieldOf } from "./seen_values.js";
 import { SharedFields } from "./shared_fields.js";
+import { confirmReuse } from "./sku_field.js";
 import { Variant } from "./variant.js";
 import { VariantsCard } from "./variants_card.js";
 
@@ -242,6 +243,8 @@ export class ProductForm {
       this.#revealErrors();
       return null;
     }
+    const added = kept.filter(({ isNew, isAddedAgain }) => isNew && !isAddedAgain);
+    if (!(await confirmReuse(added.map(({ id }) => id)))) return null;
     const title = shared.title ?? this.shared.shown.title;
     const group = this.#group;
     const renamed = await this.#findRenamedGroup();

@@ -1,7 +1,8 @@
 // The field for the id (SKU) of a new item, and its suggestions.
 
 import { ITEM_ID_CHARACTERS_MAX } from "../../../generated/constants.js";
-import { getItems } from "../items/item_api.js";
+import { confirmDialog } from "../../lib/dialog.js";
+import { findUsedIds } from "../items/item_api.js";
 import { ItemField } from "../items/item_fields.js";
 
 const TITLE_PART_MAX = 36;
@@ -40,7 +41,7 @@ export class SkuField extends ItemField {
     this.#timer = setTimeout(() => this.settle(), CHECK_DELAY_MS);
   }
 
-  /** Resolve once the suggestion has got a number, if another item has the same SKU. */
+  /** Resolve once the suggestion has got a number, if another item has or had the same SKU. */
   settle() {
     this.#check ??= this.#makeUnique(this.#stem);
     return this.#check;
@@ -52,8 +53,8 @@ export class SkuField extends ItemField {
     const candidates = Array.from({ length: CANDIDATES }, (_, index) =>
       index === 0 ? stem : `${stem}-${index + 1}`,
     );
-    // If this fails, the server still refuses an SKU that is in use.
-    const taken = await getItems(candidates).catch(() => new Map());
+    // If this fails, saving still refuses an SKU that is in use, and asks about a removed one.
+    const taken = await findUsedIds(candidates).catch(() => new Map());
     if (this.touched || stem !== this.#stem) return;
     this.input.value =
       candidates.find((id) => !taken.has(id) && !this.others().includes(id)) ??
@@ -61,14 +62,30 @@ export class SkuField extends ItemField {
   }
 }
 
-/** Resolve to whether an SKU may be in use. The SKUs of many new variants share their requests. */
+/** Ask before new variants take the SKUs of removed items. Resolve to whether they may. */
+export async function confirmReuse(ids) {
+  const used = await findUsedIds(ids);
+  const reused = ids.filter((id) => used.get(id) === "removed");
+  if (reused.length === 0) return true;
+  return confirmDialog({
+    title: "Reuse the SKU of a removed product?",
+    text:
+      `A removed product had the SKU ${reused.join(", ")}. The new one would take over its ` +
+      "reviews, and get the units of any of its orders that are cancelled. Reuse an SKU only for " +
+      "the same goods.",
+    confirmLabel: "Reuse the SKU",
+    cancelLabel: "Choose another",
+  });
+}
+
+/** Resolve to whether an SKU may have been used. Many new variants share one request. */
 async function isTaken(id) {
   batch ??= { ids: [], wait: new Promise((resolve) => setTimeout(resolve, BATCH_DELAY_MS)) };
   const own = batch;
   own.ids.push(id);
   await own.wait;
   if (batch === own) batch = null;
-  own.found ??= getItems(own.ids).catch(() => null);
+  own.found ??= findUsedIds(own.ids).catch(() => null);
   return (await own.found)?.has(id) ?? true;
 }
 

@@ -267,7 +267,7 @@ export class Variant {
   /** Turn a variant that somebody has removed into a new one with the same values. */
   addAgain() {
     this.sku.input.value = this.item.id;
-    this.sku.touched = this.isNew = true;
+    this.sku.touched = this.isNew = this.isAddedAgain = true;
   }
 
   markSaved() {
