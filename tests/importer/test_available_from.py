@@ -112,3 +112,13 @@ def test_an_empty_cell_leaves_a_new_item_without_a_time_of_its_own() -> None:
     (bowl,) = [each for each in changes(data, [WAITING]) if each.item == "bowl"]
 
     assert bowl.available_from is None
+
+
+def test_a_past_time_fails_only_a_new_item_of_a_list() -> None:
+    data = "SKU,Name,Price,Available from\nvase,Vase,9.00,2020-03-05 18:00\n"
+
+    (error,) = compare(read(data), []).report("").errors
+
+    assert (error.column, error.row) == ("Available from", 2)
+    assert not compare(read(data), [PLAIN]).report("").errors
+    assert not compare(read(for_editing(PAST)), []).report("").errors

@@ -206,3 +206,15 @@ def test_search_text_with_a_gap_is_left_out(template, brand, text):
         f"simple,k,Kettle,9.00,{brand},{template}\n"
     )
     assert kettle.seo_description == text
+
+
+def test_the_report_names_shown_products_and_replaced_descriptions():
+    hidden = DescribedItem("vase", "Vase", 900, 1, hidden=True, description="Mine")
+    text = "SKU,Name,Price,Description,Hidden\nvase,Vase,9.00,Theirs,no\n"
+
+    warnings = [each.text for each in report_on(text, [hidden]).notices if each.warning]
+
+    assert [each.partition(":")[0] for each in warnings] == [
+        "The file shows 1 item that you have hidden",
+        "The file replaces your description of 1 item",
+    ]

@@ -367,6 +367,10 @@ class Comparison:
             if old is None and (not item.name or item.price is None):
                 self._reject_incomplete(row, item)
                 continue
+            if old is None and self._checker.has_past_opening(row, item):
+                reason = "this time has passed: correct it, or empty it to sell at once"
+                self.errors.add(row, self._parsed.remark(row, "available_from", reason))
+                continue
             if old is None and not self._checker.admits(row, item):
                 self._source.leave_out(row, "its price is 0")
                 continue

@@ -60,7 +60,7 @@ _RESTOCKED: Final = Note(
     " stock column. It raises the stock of {items}",
     is_warning=True,
 )
-_SHOWN: Final = Note("This export shows {items} that you have hidden", is_warning=True)
+_SHOWN: Final = Note("The file shows {items} that you have hidden", is_warning=True)
 _UNTAXED: Final = Note(
     "The old shop charged no tax on {items}, whose tax rate is therefore set to 0 %",
     is_warning=True,
@@ -171,6 +171,9 @@ _PREORDER_BEGUN: Final = Note(
     "New orders will be put on hold, because the file starts a pre-order of {items}",
     is_warning=True,
 )
+_DESCRIBED: Final = Note(
+    "The file replaces your description of {items}", is_warning=True
+)
 _WAITING: Final = Note("Customers can order {items} only from the time in the file")
 _OPENED: Final = Note(
     "Customers can order {items} at once, because the file's available_from is empty or"
@@ -227,6 +230,11 @@ class ItemChecker:
         if is_refused := self._refuses_price(row, new):
             self.findings.add(_ZERO_LEFT_OUT, row)
         return not is_refused
+
+    def has_past_opening(self, row: int, new: StagedItem) -> bool:
+        """Return whether a list would put a new item on sale by a mistaken time."""
+        is_list = self._parsed.header_at(row).source is None
+        return is_list and 0 < (new.available_from or 0) <= self._now
 
     def may_bring_back(self, row: int) -> bool:
         """Return whether a row may add an item that the shop has removed.
@@ -493,6 +501,10 @@ class ItemChecker:
             add(_WAITING if changes["available_from"] else _OPENED, row)
         if old is None:
             return
+        if not header.is_own_export and changes.get("hidden") is False:
+            add(_SHOWN, row)
+        if not header.is_own_export and old.description and "description" in changes:
+            add(_DESCRIBED, row)
         if old.preorder_date and changes.keys() & {"stock", "track_stock"}:
             add(_PREORDER_STOCK, row)
         if changes.get("preorder_date") and not old.preorder_date:

@@ -1,5 +1,6 @@
 """Small catalogue imports: parts are staged, then one log entry applies them all."""
 
+from collections.abc import Sequence
 from typing import Final
 
 import msgspec
@@ -107,7 +108,7 @@ def _items_of(staged: list[StagedItemsRow]) -> list[StagedItem]:
 
 def _dry_run(
     tables: Tables,
-    items: list[StagedItem],
+    items: Sequence[StagedItem],
     existing: dict[str, ItemRow],
     command: ImportItems,
 ) -> Imported | CommandRejected:

@@ -133,7 +133,7 @@ class Feed:
 def _next_moments(item: DisplayItem, now: float) -> Iterator[float]:
     """Yield the times at which an item's entry must be written again."""
     period = item.sale_period
-    moments = [item.available_from, period and period.ends_at]
+    moments = [item.available_from, period.ends_at if period else None]
     if period and period.starts_at + _READ_LAG_SECONDS > now:
         moments.append(period.starts_at)
     for moment in filter(None, moments):
