@@ -37,7 +37,7 @@ def test_a_delivery_stays_known_after_a_restore_and_a_copy(tmp_path: Path, serve
         operator = RetryingClient("operator", cluster.balancers, password.read_text())
         with operator:
             operator.log_in()
-            item = operator.call("get_item", {"item": ids[-1]})
+            item = operator.call("get_item", {"item": ids[-1], "all": True})
         assert item["stock"] == 12 * (times + 1)
 
     with temporary_cluster(tmp_path / "first", GROUPS, console=True) as cluster:
