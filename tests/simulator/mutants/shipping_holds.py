@@ -2,8 +2,6 @@
 
 from typing import Any
 
-from msgspec.structs import replace as changed
-
 from cartnet.shop.orders.holds import flags, refunded, sync
 from cartnet.shop.withdrawals.holds_job import HoldsJob
 from tests.simulator.mutants.mutant import Replace, mutant
@@ -20,7 +18,7 @@ def _(replace: Replace) -> None:
 @mutant("M521", "a flag does not cover its order's exchanges")
 def _(replace: Replace) -> None:
     def find_withdrawals(tables: Any, order: Any) -> Any:
-        return original(tables, changed(order, is_follow_up=0))
+        return (each for each in original(tables, order) if each[0] == order.order_id)
 
     original = replace(flags, "find_withdrawals", find_withdrawals)
 

@@ -31,6 +31,12 @@ def check_totals(
     """Compare each order that was entered from a complete draft with its original."""
     drafts = []
     exempt = _find_cancelled_exchanges(history)
+    additions = {
+        each.response["id"]
+        for each in history.operations
+        if (each.call, each.outcome) == ("create_order", "ok")
+        and each.args.get("ships_with")
+    }
     swapped = {each.order for each in model.swaps.values() if each.units}
     for each in history.operations:
         if each.outcome != "ok":
@@ -41,6 +47,9 @@ def check_totals(
             old, new = map(_to_key, (each.args["copied_from"], each.response["id"]))
             # The tax terms of a swapped order are those of its first items.
             is_exempt = each.args["copied_from"] in exempt or old in swapped
+            # An addition's copy pays today's shipping if it needs a parcel of its own.
+            if "shipping_price" not in each.args:
+                is_exempt |= each.args["copied_from"] in additions
             if model.tax_terms[old] == model.tax_terms[new] and not is_exempt:
                 original, copy = model.allocations[old], model.allocations[new]
                 tally.require(

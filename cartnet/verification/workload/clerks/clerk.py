@@ -14,6 +14,7 @@ from cartnet.verification.workload.history import Operation
 from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.offers import WELCOME_CODE
 from cartnet.verification.workload.operator import NAME
+from cartnet.verification.workload.orders import ERASED_USER
 from cartnet.verification.workload.owner import CODES
 
 THINK_TIME_FACTOR: Final = 4
@@ -218,6 +219,8 @@ class Clerk(WorkloadClient):
             *(read.response or ())
         }:
             return  # So may that of a linked order, which this one would follow.
+        if (read.response or {}).get("user") == ERASED_USER:
+            return
         if all(each.outcome == "ok" for each in (*corrections, read)):
             self.tally.reached["an order was corrected twice at once"] += 1
             self.tally.require(
