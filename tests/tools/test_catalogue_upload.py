@@ -27,7 +27,7 @@ from tests.tools.catalogue_files import APPLES, import_text, table
 RESPONSE_SECONDS_MAX = 30.0
 """The timeout for each response, long enough to be reached only on failure."""
 
-COMPARING = ["login", "list_sales", "list_items", "get_items"]
+COMPARING = ["login", "list_items", "get_items"]
 """The calls that precede the upload of a few new items."""
 
 
@@ -81,7 +81,9 @@ class UploadTests(SynchronousTestCase):
         self.assertEqual((outcome.added, outcome.changed), (count, 0))
         self.assertEqual(len(shop.items), count)
         self.assertEqual(self.revision, shop.revision)
-        self.assertEqual(self.calls()[4:], [*["stage_items"] * 2, "import_items"])
+        self.assertEqual(
+            self.calls()[len(COMPARING) :], [*["stage_items"] * 2, "import_items"]
+        )
         self.assertEqual(self.progress[-1], Progress("uploading", count, count))
         self.assertEqual(
             shop.items["I1"],
@@ -185,7 +187,7 @@ class UploadTests(SynchronousTestCase):
         with self.assertRaises(KeyboardInterrupt):
             self.upload(FakeShop(*[{"ok": {}}] * 3))
         calls = ["begin_import", "add_import_items", "cancel_import"]
-        self.assertEqual(self.calls()[4:], calls)
+        self.assertEqual(self.calls()[len(COMPARING) :], calls)
 
     def test_first_catalogue(self) -> None:
         """The first import replaces the demo items, but never a shop's own items."""

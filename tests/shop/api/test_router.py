@@ -200,7 +200,7 @@ class AccountTests(RouterTestCase):
 
     def test_login_forwards_address_and_earlier_session(self) -> None:
         self.set_shard("s1")
-        self.shard.answer = lambda request: ok(user="ann", session="s1.x")
+        self.shard.answer = lambda request: ok(user="ann", session="s1.x", emails=[])
         visitors = {
             "192.0.2.7": "192.0.2.7",
             "::ffff:192.0.2.7": "192.0.2.7",
@@ -209,7 +209,7 @@ class AccountTests(RouterTestCase):
         for address, expected_address in visitors.items():
             caller = FakeCaller(address)
             self.ask("login", ACCOUNT, caller=caller, session="s1.before")
-            forwarded = self.shard.requests[-1]
+            forwarded, _ = self.shard.requests[-2:]  # The second is about orders.
             self.assertEqual(
                 forwarded["args"], {**ACCOUNT, "address": expected_address}
             )
