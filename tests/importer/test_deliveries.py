@@ -56,7 +56,9 @@ class Shop(ImportingShop):
 
     def find_delivery(self, text, **options):
         """Return the id that the shop offers for importing a file as a correction."""
-        return answers(self.try_import(text, dry_run=True, **options))["same_delivery"]
+        return answers(self.try_import(text, **options | {"dry_run": True}))[
+            "same_delivery"
+        ]
 
     def try_correction(self, text, **options):
         return self.try_import(

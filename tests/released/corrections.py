@@ -20,7 +20,22 @@ from typing import Any, Final
 
 from tests.released.comparison import NO_RESPONSE, Difference
 
-INTENDED: Final[Sequence[Difference]] = []
+INTENDED: Final[Sequence[Difference]] = [
+    # keep_order gives only the link's rights, so the order stays its guest's.
+    Difference(request="*", at="ok.user", released="ann", today="{guest_user}"),
+    Difference(
+        request='*"id": 31, "call": "find_orders", "args": {"user": "ann"*',
+        at="ok.*",
+        released="*",
+        today="*",
+    ),
+    Difference(
+        request='*"export_account", "args": {"user": "ann", "before": "{older}"}*',
+        at="ok",
+        released="*",
+        today="(missing)",
+    ),
+]
 """The deliberate differences from the latest release. Each release starts with none."""
 
 

@@ -279,10 +279,10 @@ def test_texts_of_other_notices(shop, kind, details, text):
     assert text in notice_mail(shop.settings, "a@b.test", notices, is_brief=False).text
 
 
-def test_a_sale_price_that_is_stored_after_the_sale_is_reported(shop):
+def test_a_sale_price_that_is_written_after_the_sale_is_reported(shop):
     shop.ask("put_sale", shop.operator, sale="May", percent="20")
     shop.ask("remove_sale", shop.operator, sale="May")
     shop.ask("change_item", shop.operator, item="A", price=80)
     [mail] = shop.mails()
-    for text in ('"May" has ended', '"A"', "cost 1.00"):
+    for text in ('"May" has ended', '"A"', "regular one of 1.00"):
         assert text in mail

@@ -55,7 +55,7 @@ class DropTests(PagesTestCase):
     def test_product_waits_for_its_first_variant_in_stock(self) -> None:
         self.put_variant("S", "Red", available_from=SATURDAY)
         self.put_variant("M", "Red", available_from=FRIDAY)
-        self.put_variant("L", "Red", stock=0)
+        self.put_variant("L", "Red", stock=0, available_from=0)
         self.assertIn("Friday", self.page("/items/S-Red?choose").texts("time")[0])
         self.assertIn("Saturday", self.page("/items/S-Red").texts("time")[0])
 
