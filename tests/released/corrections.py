@@ -24,16 +24,14 @@ INTENDED: Final[Sequence[Difference]] = [
     # keep_order gives only the link's rights, so the order stays its guest's.
     Difference(request="*", at="ok.user", released="ann", today="{guest_user}"),
     Difference(
-        request='*"id": 31, "call": "find_orders", "args": {"user": "ann"*',
-        at="ok.*",
-        released="*",
-        today="*",
+        request="*", at="ok.orders.*.user", released="ann", today="{guest_user}"
     ),
+    # The withdrawal from such an order is exported with the guest's data.
     Difference(
-        request='*"export_account", "args": {"user": "ann", "before": "{older}"}*',
-        at="ok",
-        released="*",
-        today="(missing)",
+        request='*"export_account", "args": {"user": "ann", "before"*',
+        at="ok.withdrawals",
+        released="[{'id': '{statement}'*",
+        today="[]",
     ),
 ]
 """The deliberate differences from the latest release. Each release starts with none."""
