@@ -159,6 +159,7 @@ class ShopLocale(msgspec.Struct, frozen=True):
     language: str
     timezone: str
     statistics: str = "off"
+    country: str | None = None
 
 
 GET_SHOP: Final = Call(

@@ -51,9 +51,9 @@ lazy from cartnet.importer.fields.options import with_layout
 lazy from cartnet.importer.fields.preview import UnreadableWithPreview
 lazy from cartnet.importer.importer import Importer, Progress, read_plan
 lazy from cartnet.importer.plan.report import Report, format_remark
+lazy from cartnet.importer.rows.code_pages import code_page_of
 lazy from cartnet.importer.writer import CsvExport
 lazy from cartnet.web.files.plan_runners import PlanHost, needs_child
-lazy from cartnet.web.files.upload_reader import fetch_code_page
 lazy from cartnet.web.http.channel import HttpRequest
 
 PARAMETERS: Final = (
@@ -166,7 +166,7 @@ class CatalogueFileHandlers:
         try:
             info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
             currency = Currency(info.currency, info.decimals)
-            code_page = await fetch_code_page(shop)
+            code_page = code_page_of(info.country, info.language)
             options = dataclasses.replace(
                 options, timezone=info.timezone, code_page=code_page
             )

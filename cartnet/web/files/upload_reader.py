@@ -15,24 +15,13 @@ from cartnet.importer.rows.encodings import EncodingSample, parse_encoding
 from cartnet.importer.rows.errors import UnreadableFile
 from cartnet.importer.rows.sheets import find_encoding_doubt
 from cartnet.importer.rows.wxr import is_wxr
-from cartnet.shop.assembly.shop_info import GET_SHOP
+from cartnet.shop.assembly.shop_info import GET_SHOP, ShopLocale
 from cartnet.web.files.plan_runners import (
     WORKBOOK_MEMORY_BYTES_MAX,
     WORKBOOK_SECONDS_MAX,
     needs_child,
 )
 from cartnet.web.files.shop_client import ShopClient
-
-
-class _Region(msgspec.Struct, frozen=True):
-    country: str | None = None
-    language: str | None = None
-
-
-async def fetch_code_page(shop: ShopClient) -> str:
-    """Return the codec for the shop's uploads that are not Unicode."""
-    region = await shop.send(GET_SHOP().decoded_as(_Region))
-    return code_page_of(region.country, region.language)
 
 
 async def read_upload[T](
@@ -58,7 +47,8 @@ async def read_upload[T](
     except UnreadableFile as error:
         raise ApiError("bad_request", str(error)) from None
     plan: T | UnreadableFile
-    job = function, data, arguments, codec, await fetch_code_page(shop)
+    info = await shop.send(GET_SHOP().decoded_as(ShopLocale))
+    job = function, data, arguments, codec, code_page_of(info.country, info.language)
     if is_costly or needs_child(io.BytesIO(data)):
         child = WorkerProcess(__name__, "reads the file", environment)
         try:
