@@ -168,17 +168,12 @@ def find_carried_corrections(
         return set()
     found = set()
     for order in old.read(OrderRow, shard):
-        if (
-            corrected := later.get(order.log_index)
-        ) and order.source == corrected.source:
-            before, after = map(
-                contacts.decode_stored, (order.contact, corrected.contact)
-            )
-            if (
-                _has_new_link(order, corrected)
-                and _with_address_of(before, after) == after
-            ):
-                found.add(order.log_index)
+        corrected = later.get(order.log_index)
+        if corrected is None or order.source != corrected.source:
+            continue
+        before, after = map(contacts.decode_stored, (order.contact, corrected.contact))
+        if _has_new_link(order, corrected) and _with_address_of(before, after) == after:
+            found.add(order.log_index)
     # The same correction may have changed a personal text.
     lines = [_read_lines(backup, shard, found) for backup in (old, new)]
     return found - {line[0] for line in lines[0] ^ lines[1]}

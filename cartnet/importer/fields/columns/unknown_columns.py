@@ -90,10 +90,8 @@ class UnknownColumns:
             return
         for position in () if self.lost_date else self._sale_columns:
             if _DATE.match(_text(row, position)):
-                self.lost_date = self.lost_date or (
-                    number,
-                    self._header.titles[position],
-                )
+                self.lost_date = number, self._header.titles[position]
+                break
         for position, name in self._tax_candidates.items():
             # WooCommerce puts the tax class right after the tax status.
             is_class = position - 1 in self._header.positions.get("taxable", ())
