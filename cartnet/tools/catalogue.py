@@ -58,6 +58,11 @@ from cartnet.web.files.plan_runners import PlanHost
 
 _WORKBOOK_SUFFIXES: Final = (".xlsx", ".xlsm", ".xlsb", ".xls", ".ods", ".numbers")
 
+_OPTIONS_THAT_MEND_ERRORS: Final = frozenset(
+    {"skip_bad_rows", "keep_repeats", "encoding"}
+    | {"add_again", "same_delivery", "signed_stock", "create_products"}
+)
+
 
 class _Locale(msgspec.Struct, frozen=True):
     """The fields of the ``get_shop`` response that affect how a file is read."""
@@ -194,8 +199,7 @@ def _raise_errors(report: Report) -> None:
     for notice in report.notices:
         columns = notice.options.get("columns")
         if (
-            notice.options.keys() & {"skip_bad_rows", "keep_repeats", "encoding"}
-            or notice.options.keys() & {"add_again", "same_delivery", "signed_stock"}
+            notice.options.keys() & _OPTIONS_THAT_MEND_ERRORS
             or ("prices" in notice.options and not notice.warning)
             or notice.options.get("omit_zero_prices") == "false"
             or notice.text.startswith(SIMILAR_ID.text)

@@ -362,7 +362,7 @@ class Comparison:
             if old is None:
                 self._similar_ids.add_new(row, item.item)
             if old is None and item.name and not self.delivery.admits_new_item(row):
-                self._source.leave_out(row, "its item is unknown (see create_products)")
+                self._source.leave_out(row, "the shop does not have this item")
                 continue
             if old is None and (not item.name or item.price is None):
                 self._reject_incomplete(row, item)

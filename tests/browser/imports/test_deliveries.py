@@ -142,6 +142,37 @@ def test_the_command_line_refuses_a_repeated_delivery(shop):
     assert shop.stock(item) == 29
 
 
+def test_the_command_line_offers_to_create_unknown_items(shop):
+    note = f"SKU,Name,Price,Add stock\n{shop.unique_name('urn')},Urn,3.00,2\n"
+    (shop.cluster.folder / "unknown.csv").write_text(note)
+
+    refused = shop.cluster.tool("import-catalog", "unknown.csv")
+
+    assert refused.returncode == 1
+    assert "--create-products" in refused.stderr
+
+
+def test_the_retry_of_a_delivery_reports_that_it_succeeded(browsers, shop):
+    browsers.allow_error("ERR_FAILED")
+    item = shop.put_item("KEG", "Keg", stock=5)
+    page = open_page(browsers, shop, "import", width=390)
+    choose(page, f"SKU,Add stock\n{item},12\n")
+    expect(page.get_by_text("5 → 17")).to_be_visible()
+
+    def lose_response(route):
+        route.fetch(post_data=f"SKU,Add stock\n{item},12\n").body()
+        route.abort()
+
+    page.route("**/api/v1/catalogue?*", lose_response, times=1)
+    click(page, "Import 1 item")
+    expect(page.get_by_role("alert").filter(visible=True).first).to_be_visible()
+    assert shop.stock(item) == 17
+    import_one_item(page)
+
+    expect(page.get_by_role("heading", name="1 item imported.")).to_be_visible()
+    assert shop.stock(item) == 17
+
+
 def test_the_report_offers_the_amounts_of_options(browsers, shop):
     item = shop.unique_name("oil")
     page = open_page(browsers, shop, "import", width=390)

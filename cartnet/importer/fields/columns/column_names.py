@@ -143,7 +143,7 @@ wrong, as with a file from another region, choose another ``encoding``.
     releases no order.
 :column available_from: The time from which customers can order the item, such as
     ``2030-03-05 18:00`` in the shop's time zone, or ``2030-03-05 18:00+01:00``. A time
-    that has passed counts as an empty cell.
+    that has passed counts as an empty cell, but is an error for a new item in a list.
 :column text_field: The field for a personal text, such as
     ``label: Name | max_length: 20 | required: yes``, or for a choice, such as
     ``label: Grind | choices: Whole; Filter | required: yes``.
