@@ -124,7 +124,9 @@ SETTLED_OWNERS: Final = Capability(V16)
 """A shard finds the orders that release 0.14.0 gave away for their private link."""
 
 COMMON_PASSWORDS_REFUSED: Final = Capability(V16)
-"""A balancer applies ``refuse_common`` itself, and ``create_account`` takes it too."""
+"""A balancer refuses a common password if a call has ``refuse_common``, which
+``create_account`` now accepts too.
+"""
 
 ERASING_AGAIN: Final = Capability(V16)
 """A shard can erase an order a second time. An older one would lose its country."""

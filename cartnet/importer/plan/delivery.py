@@ -163,10 +163,10 @@ class Delivery:
         return replace(item, stock=None)
 
     def is_note(self, row: int) -> bool:
-        """Return whether a row has a supplier's names and prices.
+        """Return whether a row belongs to a supplier's delivery note.
 
-        Another platform's export has the owner's, so a stock such as +12 does not make
-        it a delivery note.
+        Another platform's export has the owner's names and prices, so a stock such as
+        +12 does not make it a delivery note.
         """
         parsed, header = self._parsed, self._parsed.header_at(row)
         is_signed = parsed.has_additions and not header.is_snapshot

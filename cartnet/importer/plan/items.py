@@ -232,7 +232,7 @@ class ItemChecker:
         return not is_refused
 
     def has_past_opening(self, row: int, new: StagedItem) -> bool:
-        """Return whether a list would put a new item on sale by a mistaken time."""
+        """Return whether a list gives a new item an ``available_from`` in the past."""
         is_list = self._parsed.header_at(row).source is None
         return is_list and 0 < (new.available_from or 0) <= self._now
 

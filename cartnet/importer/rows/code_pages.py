@@ -28,7 +28,10 @@ _BY_LANGUAGE: Final = {
 
 
 def code_page_of(country: str | None, language: str | None) -> str:
-    """Return the codec of a shop's country or, if it has none, of its language."""
+    """Return the name of the Windows code page that is usual in a country.
+
+    :param language: decides instead, if ``country`` is None.
+    """
     likely = get_global("likely_subtags")
     tag = f"und_{country}" if country else (language or "").replace("-", "_")
     locale = likely.get(tag) or likely.get(tag.partition("_")[0], "en_Latn")

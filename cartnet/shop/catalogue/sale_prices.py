@@ -280,7 +280,10 @@ def report_ignored(
 
 
 def report_stored(tables: Tables, old: ItemRow | None, price: int | None) -> None:
-    """Notify the owner if an older format version stores the price of an ended sale."""
+    """Notify the owner if the price of an ended sale becomes the regular price.
+
+    Only format versions before 16 store such a price.
+    """
     if not _ignores_late_prices(tables):
         _report(tables, "sale_price_stored", old, price)
 

@@ -1,4 +1,4 @@
-"""A balancer's route that makes a guest's orders join the account that logs in."""
+"""Moves a guest's orders to her account when she logs in, at a balancer."""
 
 from contextlib import suppress
 from typing import Final

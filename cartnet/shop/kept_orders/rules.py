@@ -1,4 +1,4 @@
-"""The commands that add a guest's order to an account, and their rules in a shard."""
+"""A shard's commands for guests' orders that join an account, or are listed in it."""
 
 import hmac
 from typing import Final

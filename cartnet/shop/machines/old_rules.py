@@ -266,7 +266,7 @@ order's new owner or private link is recorded for a later restore.
 """
 
 LATE_WRITE_BACKS_IGNORED: Final = Capability(versions.V16)
-"""For a day after a sale, a written price that equals its price is still ignored."""
+"""A write of a sale price is ignored for a day after that sale has ended."""
 
 INHERITED_DROPS: Final = Capability(versions.V16)
 """A new variant of a product that waits for a drop waits too."""

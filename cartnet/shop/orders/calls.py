@@ -95,7 +95,11 @@ class GetOrderArgs(Arguments, frozen=True):
 
 
 class OwnedOrderArgs(GetOrderArgs, frozen=True):
-    """Selects an order, if the account with the alias ``owner`` owns or keeps it."""
+    """Selects an order of an account whose home is another shard.
+
+    :ivar owner: The account's alias. The account must own the order, or list it by its
+        private link.
+    """
 
     owner: SingleLine
 

@@ -82,9 +82,9 @@ No older release writes these orders, so ``is_settled`` is conclusive for them.
 """
 
 WAS_GIVEN_BY_LINK: Final = f"assigned_by = 'link' AND username <> '{GUEST_PREFIX}'"
-"""The SQL condition of an index of the orders whose owners may have only their link.
+"""The SQL condition of an index of the orders that 0.14.0's ``keep_order`` gave away.
 
-An erased order has no owner.
+Erased orders are left out, because they have no owner to check.
 """
 
 HELD_NUMBER: Final = "(number + 0)"

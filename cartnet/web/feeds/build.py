@@ -33,7 +33,7 @@ FEED_EXAMPLES_MAX: Final = 200
 """The most items that the product feed's report names for each problem."""
 
 _READ_LAG_SECONDS: Final = 5
-"""How long the catalogue may take to show that a drop or a sale has begun or ended."""
+"""The longest delay before reads show a drop's opening, or a sale's start or end."""
 
 _ITEMS_PER_TURN: Final = 50
 _CHUNK_BYTES: Final = 64 * 1024
@@ -87,7 +87,7 @@ class Feed:
     """One edition of the feed. Its file lasts until its last download has ended.
 
     :ivar is_closed: Whether it describes a closed shop.
-    :ivar changes_at: The wall-clock time of its next drop, or start or end of a sale.
+    :ivar changes_at: The Unix time at which a drop or a sale makes it outdated.
     """
 
     PATH: Final = "/feeds/google.xml"

@@ -215,7 +215,8 @@ def _prices(
         return unreduced
     starts_at, ends_at = written_period(request, current)
     if starts_at is None and ends_at is None:
-        # The shop ignores a ``price`` that is that of a sale which has just ended.
+        # Send ``price``, so that the shop ignores the price of a sale that just ended.
+        # During a sale, the app's new reduction is deliberate.
         name = "regular_price" if current.get("on_sale") else "price"
         return unreduced | {name: sale, "compare_at_price": regular}
     dated = {"price": sale, "starts_at": starts_at, "ends_at": ends_at}

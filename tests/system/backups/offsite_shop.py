@@ -45,7 +45,10 @@ def wait_until_uploaded(cluster):
 
 
 def count_saved_orders(tmp_path):
-    """Replay the folder's newest chain. The metric stands still if a shard is down."""
+    """Count the orders in the newest off-site backup, by replaying it.
+
+    The metric of the backup's age cannot serve, as it stops while a shard is down.
+    """
     cipher = Cipher(bytes.fromhex(ENCRYPTION_KEY))
     reader = BucketReader(FolderBucket(tmp_path / "bucket"), cipher)
     with (

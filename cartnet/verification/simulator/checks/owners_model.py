@@ -37,7 +37,7 @@ class OwnersModel:
             self._transfer(name, original.present_owner, is_assigned=True)
 
     def join(self, guest: str, owner: str, email: str) -> None:
-        """Give an account a guest's orders that have its address, oldest first."""
+        """Move a guest's orders to an account, if their email addresses match."""
         for name, order in self._orders.known.items():
             is_movable = order.purchase is not None and not order.is_erased
             is_guests = is_movable and order.present_owner == guest

@@ -65,7 +65,7 @@ class Leaver(Keeper):
     async def _check_not_orphaned(
         self, user: str, order: dict[str, Any], kept: dict[str, Any] | None
     ) -> None:
-        """Check the owner of an order that a deleted account has tried to add.
+        """Check an order's owner after ``keep_order`` raced with an account's deletion.
 
         :param kept: The response of ``keep_order``, if that has succeeded.
         """

@@ -14,7 +14,7 @@ const isNextStep = ({ text }) => NEXT_STEP.test(text);
 
 const button = (label, onclick) => h("button", { type: "button", class: "button", onclick }, label);
 
-/** A retry finds nothing left to change if the first attempt has succeeded. */
+/** Return the result's heading. The retry of an import that succeeded has nothing left to change. */
 export const resultTitle = ({ added, changed, removed }) =>
   added + changed + removed > 0
     ? `${plural(added + changed, "item")} imported.`
